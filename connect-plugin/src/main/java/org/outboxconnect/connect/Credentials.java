@@ -40,7 +40,9 @@ final class Credentials {
   }
 
   /**
-   * Opens a connection with the credentials as configured. If the login is rejected, this method retries it without the whitespace around each value, because a secret often comes from a file that ends in a newline.
+   * Opens a connection with the credentials as configured. If the login is rejected, this method
+   * retries it without the whitespace around each value, because a secret often comes from a file
+   * that ends in a newline.
    */
   Connection connect(Login login) throws SQLException {
     try {

@@ -17,7 +17,8 @@ import org.outboxconnect.postgresql.internal.Endpoint;
 import org.outboxconnect.postgresql.internal.SessionOptions;
 
 /**
- * The polling connector's settings for reaching the database. They have the same keys as Debezium's settings, so that you can keep them when you switch between CDC and polling.
+ * The polling connector's settings for reaching the database. They have the same keys as Debezium's
+ * settings, so that you can keep them when you switch between CDC and polling.
  */
 final class DatabaseSettings implements Endpoint {
 
@@ -36,7 +37,9 @@ final class DatabaseSettings implements Endpoint {
   static final String DRIVER_PREFIX = "driver.";
 
   /**
-   * Matches the {@code driver.*} keys that are passed to the JDBC driver. The pattern excludes the driver properties that are set through one of the {@code database.*} keys above. It also excludes the properties that the relay sets itself, because the relay depends on their values.
+   * Matches the {@code driver.*} keys that are passed to the JDBC driver. The pattern excludes the
+   * driver properties that are set through one of the {@code database.*} keys above. It also
+   * excludes the properties that the relay sets itself, because the relay depends on their values.
    */
   static final Pattern OF_DRIVER =
       Pattern.compile(

@@ -18,7 +18,9 @@ import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 
 /**
- * The Connect record of an event that the polling relay has read from the outbox table. The record carries a receipt, which is a callback object. Through the receipt, the task reports to the polling loop ({@code Engine}) whether Kafka has acknowledged or refused the event.
+ * The Connect record of an event that the polling relay has read from the outbox table. The record
+ * carries a receipt, which is a callback object. Through the receipt, the task reports to the
+ * polling loop ({@code Engine}) whether Kafka has acknowledged or refused the event.
  */
 final class EventRecord extends SourceRecord {
 
@@ -41,7 +43,10 @@ final class EventRecord extends SourceRecord {
         }
 
         /**
-         * Predicts the Kafka partition to which the record will go. The result is empty if the record names its own partition, or if its key is not the aggregate ID. The reason is that the polling loop uses only the aggregate ID to find the events that have to wait for an unavailable partition.
+         * Predicts the Kafka partition to which the record will go. The result is empty if the
+         * record names its own partition, or if its key is not the aggregate ID. The reason is that
+         * the polling loop uses only the aggregate ID to find the events that have to wait for an
+         * unavailable partition.
          */
         @Override
         public OptionalInt partition(SourceRecord record, int partitions) {

@@ -19,7 +19,9 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 import org.outboxconnect.relay.store.Event;
 
 /**
- * Converts messages to Connect records, and adds the records to the task's {@code SendGate}. A message is an event that the polling loop ({@code Engine}) has prepared for sending. The gate is the queue from which the task returns records to Connect.
+ * Converts messages to Connect records, and adds the records to the task's {@code SendGate}. A
+ * message is an event that the polling loop ({@code Engine}) has prepared for sending. The gate is
+ * the queue from which the task returns records to Connect.
  */
 record GateSender(Delivery delivery, String table, boolean carriesBytes) implements Sender {
 
@@ -35,7 +37,10 @@ record GateSender(Delivery delivery, String table, boolean carriesBytes) impleme
 
   @Override
   public void add(List<Message> messages) {
-    // Refuse the messages whose topic or partition cannot be written to, and queue the others. Each topic is looked up only once, and an aggregate's first refusal is reused for its later messages. If each message had its own lookup, a topic could become available in the middle of the list. A message could then reach Kafka before an earlier message that was refused.
+    // Refuse the messages whose topic or partition cannot be written to, and queue the others. Each
+    // topic is looked up only once, and an aggregate's first refusal is reused for its later
+    // messages. If each message had its own lookup, a topic could become available in the middle of
+    // the list. A message could then reach Kafka before an earlier message that was refused.
     Map<String, TopicAccess> topics = new HashMap<>();
     Map<String, Refusal> refusedAggregates = new HashMap<>();
     List<SourceRecord> records = new ArrayList<>(messages.size());
@@ -60,7 +65,10 @@ record GateSender(Delivery delivery, String table, boolean carriesBytes) impleme
     delivery.gate().add(records);
   }
 
-  /** Decides about a record whose topic has an unavailable partition. Returns a refusal if the record has to wait for such a partition, or null if the record can be sent. */
+  /**
+   * Decides about a record whose topic has an unavailable partition. Returns a refusal if the
+   * record has to wait for such a partition, or null if the record can be sent.
+   */
   private static @Nullable Refusal refusalOf(SourceRecord record, TopicAccess topic) {
     if (topic.accessFor(record, EventRecord.INSPECTOR) != Access.UNAVAILABLE) {
       return null;

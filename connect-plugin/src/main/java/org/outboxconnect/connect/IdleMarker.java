@@ -12,11 +12,17 @@ import org.outboxconnect.relay.internal.engine.Engine;
 import org.outboxconnect.relay.store.StoreException;
 
 /**
- * Marks events as published in the outbox table after Kafka has acknowledged them. A polling task normally does that during each poll. This class does it on a background thread while Connect does not poll the task, which happens when the task is paused or its producer is blocked.
+ * Marks events as published in the outbox table after Kafka has acknowledged them. A polling task
+ * normally does that during each poll. This class does it on a background thread while Connect does
+ * not poll the task, which happens when the task is paused or its producer is blocked.
  *
- * <p>If marking fails, this class only remembers the failure. The task's next poll rethrows the failure and closes the database session. The session must not be closed earlier, because the task owns its buckets only while the session is open. Another task could otherwise take over the buckets while Connect is still sending their records.
+ * <p>If marking fails, this class only remembers the failure. The task's next poll rethrows the
+ * failure and closes the database session. The session must not be closed earlier, because the task
+ * owns its buckets only while the session is open. Another task could otherwise take over the
+ * buckets while Connect is still sending their records.
  *
- * <p>After {@link #start}, callers must synchronize on the {@code taskLock} that was given to the constructor.
+ * <p>After {@link #start}, callers must synchronize on the {@code taskLock} that was given to the
+ * constructor.
  */
 final class IdleMarker {
 

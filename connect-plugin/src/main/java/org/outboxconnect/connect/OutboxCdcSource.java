@@ -25,7 +25,10 @@ import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.outboxconnect.smt.internal.plugin.SingleRelease;
 
 /**
- * Relays outbox events from a replication slot. The WAL is decoded either by Debezium's PostgreSQL connector or by the direct reader, which is this project's own decoder. With either decoder, this connector itself chooses the settings that delivery depends on, checks the database, and decides where streaming resumes after a restart.
+ * Relays outbox events from a replication slot. The WAL is decoded either by Debezium's PostgreSQL
+ * connector or by the direct reader, which is this project's own decoder. With either decoder, this
+ * connector itself chooses the settings that delivery depends on, checks the database, and decides
+ * where streaming resumes after a restart.
  */
 public final class OutboxCdcSource extends SourceConnector {
 

@@ -19,9 +19,11 @@ import org.outboxconnect.records.internal.header.Envelopes;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
 
 /**
- * The {@code value.converter} of the CDC connector and of the polling connector. It writes a binary payload as its exact bytes, a
- * tombstone as null, and every other value as {@code StringConverter} does, in UTF-8. As {@code
- * key.converter}, it also writes the binary keys of records that an application has sent through {@code OutboxProducer}, the Kafka producer that writes to the outbox.
+ * The {@code value.converter} of the CDC connector and of the polling connector. It writes a binary
+ * payload as its exact bytes, a tombstone as null, and every other value as {@code StringConverter}
+ * does, in UTF-8. As {@code key.converter}, it also writes the binary keys of records that an
+ * application has sent through {@code OutboxProducer}, the Kafka producer that writes to the
+ * outbox.
  */
 public final class OutboxConverter implements Converter, Versioned {
 
@@ -36,7 +38,10 @@ public final class OutboxConverter implements Converter, Versioned {
   }
 
   /**
-   * Converts a key or a value. For a value, this method also reads and removes two internal headers. The first header names the payload's format. The second contains the headers that the application originally gave the record. Finally, this method activates the event's trace context on this thread, so that the producer's send continues the writer's trace.
+   * Converts a key or a value. For a value, this method also reads and removes two internal
+   * headers. The first header names the payload's format. The second contains the headers that the
+   * application originally gave the record. Finally, this method activates the event's trace
+   * context on this thread, so that the producer's send continues the writer's trace.
    */
   @Override
   public byte @Nullable [] fromConnectData(
@@ -45,7 +50,8 @@ public final class OutboxConverter implements Converter, Versioned {
       return value instanceof byte[] bytes ? bytes : fromConnectData(topic, schema, value);
     }
     byte[] bytes = convertValue(topic, headers, schema, value);
-    // Activate the writer's trace context on this thread. This is done here because the value converter is the last plugin that Connect calls before the producer sends the record.
+    // Activate the writer's trace context on this thread. This is done here because the value
+    // converter is the last plugin that Connect calls before the producer sends the record.
     WriterTrace.enter(headers);
     return bytes;
   }
@@ -72,7 +78,9 @@ public final class OutboxConverter implements Converter, Versioned {
   }
 
   /**
-   * Restores the headers that the application originally gave the record. They arrive packed into one internal header, which this method removes. The restored headers are put before the headers that were added to the record later.
+   * Restores the headers that the application originally gave the record. They arrive packed into
+   * one internal header, which this method removes. The restored headers are put before the headers
+   * that were added to the record later.
    */
   private static void restoreOriginal(Headers headers) {
     Header note = headers.lastHeader(Envelope.HEADERS_NOTE);

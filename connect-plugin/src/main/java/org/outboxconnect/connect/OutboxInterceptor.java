@@ -10,8 +10,8 @@ import org.outboxconnect.connect.internal.delivery.ProducerLink;
 /**
  * Reports to a relay's task why a send has failed and which topics exist, because Connect does not
  * give a task that information. List this class in the connector's {@code
- * producer.override.interceptor.classes}. The interceptor changes no record, never throws, and is thread-safe
- * once configured.
+ * producer.override.interceptor.classes}. The interceptor changes no record, never throws, and is
+ * thread-safe once configured.
  */
 public final class OutboxInterceptor implements ProducerInterceptor<byte[], byte[]> {
 

@@ -23,7 +23,8 @@ import org.outboxconnect.relay.store.StoreSettings;
 final class PollingConfig extends RelaySettings {
 
   /**
-   * The size limit of a batch of events, counting payloads, keys and headers. The last event of a batch may take the batch over this limit.
+   * The size limit of a batch of events, counting payloads, keys and headers. The last event of a
+   * batch may take the batch over this limit.
    */
   static final long MAX_BATCH_BYTES = 16L * 1024 * 1024;
 
@@ -110,9 +111,11 @@ final class PollingConfig extends RelaySettings {
   }
 
   /**
-   * Creates the {@link OutboxStore}, through which the relay accesses the database that {@code database.url} names. This method does not connect to the database.
+   * Creates the {@link OutboxStore}, through which the relay accesses the database that {@code
+   * database.url} names. This method does not connect to the database.
    *
-   * @throws ConnectException if the URL is invalid, or if no implementation of {@code OutboxStore} or no driver is installed for that kind of database
+   * @throws ConnectException if the URL is invalid, or if no implementation of {@code OutboxStore}
+   *     or no driver is installed for that kind of database
    */
   OutboxStore urlStore() {
     Map<String, String> given = originalsStrings();
@@ -129,7 +132,10 @@ final class PollingConfig extends RelaySettings {
     }
   }
 
-  /** Returns the configured keys that neither the connector nor Connect reads. Each key is mapped to advice for the user. */
+  /**
+   * Returns the configured keys that neither the connector nor Connect reads. Each key is mapped to
+   * advice for the user.
+   */
   static SortedMap<String, String> unknownKeys(Map<String, String> settings) {
     SortedMap<String, String> hints =
         new TreeMap<>(
@@ -160,7 +166,9 @@ final class PollingConfig extends RelaySettings {
   /**
    * Creates the {@link OutboxStore} for PostgreSQL. This method does not connect to the database.
    *
-   * @param checkInterval how often the relay checks that the outbox table is usable. At the same interval, the relay searches the whole table for unpublished events, whereas its other queries continue from the last position read.
+   * @param checkInterval how often the relay checks that the outbox table is usable. At the same
+   *     interval, the relay searches the whole table for unpublished events, whereas its other
+   *     queries continue from the last position read.
    */
   PostgresStore store(Reports reports, Duration checkInterval) {
     return new PostgresStore(

@@ -32,8 +32,9 @@ import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.outboxconnect.smt.internal.plugin.SingleRelease;
 
 /**
- * Relays the events of an outbox table to Kafka by querying the table. This connector is meant for databases without logical replication. The connector marks the published events in the table, so it does not need Connect's
- * offsets.
+ * Relays the events of an outbox table to Kafka by querying the table. This connector is meant for
+ * databases without logical replication. The connector marks the published events in the table, so
+ * it does not need Connect's offsets.
  */
 public final class PollingOutboxSource extends SourceConnector {
 
@@ -150,8 +151,11 @@ public final class PollingOutboxSource extends SourceConnector {
   }
 
   /**
-   * Returns whether any of the tasks with these indexes is not relaying. A running task owns the bucket whose number is the task's index. If nobody owns that bucket in the database, the task is therefore not relaying. The only way to learn that a bucket is free is to acquire it, so this method acquires the free buckets and releases them at once. A task that starts at the same moment may have to wait a second for
-   * its bucket.
+   * Returns whether any of the tasks with these indexes is not relaying. A running task owns the
+   * bucket whose number is the task's index. If nobody owns that bucket in the database, the task
+   * is therefore not relaying. The only way to learn that a bucket is free is to acquire it, so
+   * this method acquires the free buckets and releases them at once. A task that starts at the same
+   * moment may have to wait a second for its bucket.
    *
    * @return empty if the database cannot be queried
    */
@@ -171,7 +175,8 @@ public final class PollingOutboxSource extends SourceConnector {
   }
 
   /**
-   * Gives each task its share of the buckets. There are never more tasks than buckets, because a task without a bucket would have nothing to do.
+   * Gives each task its share of the buckets. There are never more tasks than buckets, because a
+   * task without a bucket would have nothing to do.
    */
   @Override
   public List<Map<String, String>> taskConfigs(int maxTasks) {
@@ -277,9 +282,11 @@ public final class PollingOutboxSource extends SourceConnector {
   }
 
   /**
-   * Accepts a request to delete the connector's offsets. The deletion has no effect on delivery, because the outbox table records which events are published.
+   * Accepts a request to delete the connector's offsets. The deletion has no effect on delivery,
+   * because the outbox table records which events are published.
    *
-   * @throws ConnectException if the request sets an offset, because the connector would ignore that offset
+   * @throws ConnectException if the request sets an offset, because the connector would ignore that
+   *     offset
    */
   @Override
   public boolean alterOffsets(

@@ -74,7 +74,9 @@ public final class PollingOutboxTask extends SourceTask {
   /**
    * Creates a task with the given intervals instead of the default ones.
    *
-   * @param checkInterval how often the task checks that the outbox table is usable. At the same interval, the task searches the whole table for unpublished events, whereas its other queries continue from the last position read.
+   * @param checkInterval how often the task checks that the outbox table is usable. At the same
+   *     interval, the task searches the whole table for unpublished events, whereas its other
+   *     queries continue from the last position read.
    * @param gracePeriod how long a running task waits for its table to become usable again
    */
   PollingOutboxTask(Duration checkInterval, Duration gracePeriod) {
@@ -165,7 +167,10 @@ public final class PollingOutboxTask extends SourceTask {
     Engine opened = new Engine(config, session, Buckets.ofTask(index, count), sender, counters);
     engine = opened;
     idleMarker.use(opened);
-    // Record in the database where this task sends events. The call fails if another running relay of this outbox has recorded a different destination. That failure is treated as transient, so the task retries. The reason is that the tasks of a reconfigured connector restart one by one, so the other relay may be a task that still has the old settings.
+    // Record in the database where this task sends events. The call fails if another running relay
+    // of this outbox has recorded a different destination. That failure is treated as transient, so
+    // the task retries. The reason is that the tasks of a reconfigured connector restart one by
+    // one, so the other relay may be a task that still has the old settings.
     opened.destination().declare(null, StoreException.Kind.TRANSIENT);
     LOG.info("Relaying {} as task {} of {}", store, index, count);
     isDisconnected = false;
@@ -179,7 +184,10 @@ public final class PollingOutboxTask extends SourceTask {
   }
 
   /**
-   * Handles an outbox table that is unusable, for example because it is missing. The task keeps retrying during the grace period, and fails when that period is over. The task waits because an operator may be recreating the table and granting its privileges, which takes several transactions. A task that has never been able to use the table fails at once.
+   * Handles an outbox table that is unusable, for example because it is missing. The task keeps
+   * retrying during the grace period, and fails when that period is over. The task waits because an
+   * operator may be recreating the table and granting its privileges, which takes several
+   * transactions. A task that has never been able to use the table fails at once.
    */
   private void awaitTable(StoreException cause) throws InterruptedException {
     if (!hasRelayed) {
@@ -226,8 +234,8 @@ public final class PollingOutboxTask extends SourceTask {
   }
 
   /**
-   * Stops the task. Events that Kafka has acknowledged are first marked as published, so that a planned
-   * restart causes few duplicates.
+   * Stops the task. Events that Kafka has acknowledged are first marked as published, so that a
+   * planned restart causes few duplicates.
    */
   @Override
   public synchronized void stop() {
@@ -238,7 +246,10 @@ public final class PollingOutboxTask extends SourceTask {
     }
     started.stop();
     if (idleMarker.hasFailed()) {
-      // Some acknowledged events could not be marked as published, so close the engine without marking any later events. The next task then sends all of them again, in order. If the later events were marked, only the earlier events would be sent again, and consumers would receive them after the later events.
+      // Some acknowledged events could not be marked as published, so close the engine without
+      // marking any later events. The next task then sends all of them again, in order. If the
+      // later events were marked, only the earlier events would be sent again, and consumers would
+      // receive them after the later events.
       closeEngine();
     } else if (engine != null) {
       try {
@@ -267,7 +278,11 @@ public final class PollingOutboxTask extends SourceTask {
     return PluginVersion.current();
   }
 
-  /** Lets {@link Delivery} get events from the polling loop, and report their outcomes to that loop. {@code Delivery} is the part of the task that hands records to Connect and handles failed sends. */
+  /**
+   * Lets {@link Delivery} get events from the polling loop, and report their outcomes to that loop.
+   * {@code Delivery} is the part of the task that hands records to Connect and handles failed
+   * sends.
+   */
   private final class Source implements EventSource {
 
     @Override
@@ -312,7 +327,10 @@ public final class PollingOutboxTask extends SourceTask {
     }
 
     /**
-     * Returns the advice that ends the error message when the task fails because Kafka has refused an event. With {@code errors.tolerance=all}, a refusal fails the task only on an exactly-once worker, which does so despite that setting. The event is then parked at once instead of being retried, because each further attempt would cost a restart of the task.
+     * Returns the advice that ends the error message when the task fails because Kafka has refused
+     * an event. With {@code errors.tolerance=all}, a refusal fails the task only on an exactly-once
+     * worker, which does so despite that setting. The event is then parked at once instead of being
+     * retried, because each further attempt would cost a restart of the task.
      */
     @Override
     public String remedyAfterRefusal() {

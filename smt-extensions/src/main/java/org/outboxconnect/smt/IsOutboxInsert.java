@@ -13,10 +13,11 @@ import org.outboxconnect.smt.internal.row.Captured;
 import org.outboxconnect.smt.internal.row.OutboxTables;
 
 /**
- * A Kafka Connect predicate that matches inserts into an outbox table. It recognizes such an insert by the structure of Debezium's change event and by the table's columns, so renaming the topic prefix, the schema or the
- * table needs no change to the predicate. Matching the topic name instead would be risky: after
- * such a rename, the pattern would fail to match, and every event would go to Debezium's topic for
- * the table without an error.
+ * A Kafka Connect predicate that matches inserts into an outbox table. It recognizes such an insert
+ * by the structure of Debezium's change event and by the table's columns, so renaming the topic
+ * prefix, the schema or the table needs no change to the predicate. Matching the topic name instead
+ * would be risky: after such a rename, the pattern would fail to match, and every event would go to
+ * Debezium's topic for the table without an error.
  *
  * <p>Safe for use by many threads; does no I/O.
  *

@@ -32,13 +32,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Validates each outbox insert before Debezium's EventRouter transform, the converters, the producer or the broker can reject it. An event that can't be sent fails
- * the task, or goes to a quarantine topic. Put this SMT before {@code OutboxHeaders} and
- * EventRouter, without a predicate.
+ * Validates each outbox insert before Debezium's EventRouter transform, the converters, the
+ * producer or the broker can reject it. An event that can't be sent fails the task, or goes to a
+ * quarantine topic. Put this SMT before {@code OutboxHeaders} and EventRouter, without a predicate.
  *
- * <p>This SMT never changes a record. If it lets a record pass, it returns the same object. Safe for use by
- * many threads once configured. The first event of an aggregate type can block while the guard
- * waits for Kafka's list of topics, which it needs to detect colliding topic names. Two names collide if they differ only in dots and underscores, because Kafka treats those characters as equal.
+ * <p>This SMT never changes a record. If it lets a record pass, it returns the same object. Safe
+ * for use by many threads once configured. The first event of an aggregate type can block while the
+ * guard waits for Kafka's list of topics, which it needs to detect colliding topic names. Two names
+ * collide if they differ only in dots and underscores, because Kafka treats those characters as
+ * equal.
  *
  * @param <R> the type of the records. Debezium's change events are source records.
  */
@@ -185,11 +187,14 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   }
 
   /**
-   * Returns the given record if nothing is wrong with it. If the event is invalid and {@code on.violation} is {@code quarantine}, returns a record for the quarantine topic instead. Returns null, which drops the
-   * record, for a probe, for a change of an outbox table that adds no row, and for a heartbeat
-   * whose offset would skip events.
+   * Returns the given record if nothing is wrong with it. If the event is invalid and {@code
+   * on.violation} is {@code quarantine}, returns a record for the quarantine topic instead. Returns
+   * null, which drops the record, for a probe, for a change of an outbox table that adds no row,
+   * and for a heartbeat whose offset would skip events.
    *
-   * @throws DataException if the event is invalid and {@code on.violation} is {@code fail}, if the table lacks a column, or if the record is a change of a table that is not an outbox. The same record fails again until the settings or the tables change.
+   * @throws DataException if the event is invalid and {@code on.violation} is {@code fail}, if the
+   *     table lacks a column, or if the record is a change of a table that is not an outbox. The
+   *     same record fails again until the settings or the tables change.
    */
   @Override
   public @Nullable R apply(R record) {
@@ -217,9 +222,11 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   }
 
   /**
-   * Recognizes a heartbeat that Debezium's {@code PostgresConnector} sends after it has started without a stored offset, and before it has read anything from the slot. The offset of such a heartbeat points to the end of the WAL instead of the slot's position. If Connect stored that offset, the next task would
-   * start there, and skip the events in the slot. The guard therefore drops the heartbeat, because
-   * Connect stores no offset for a record that an SMT drops.
+   * Recognizes a heartbeat that Debezium's {@code PostgresConnector} sends after it has started
+   * without a stored offset, and before it has read anything from the slot. The offset of such a
+   * heartbeat points to the end of the WAL instead of the slot's position. If Connect stored that
+   * offset, the next task would start there, and skip the events in the slot. The guard therefore
+   * drops the heartbeat, because Connect stores no offset for a record that an SMT drops.
    */
   private boolean isHeartbeatBeforeFirstRead(R record) {
     if (!(record instanceof SourceRecord source)
@@ -237,7 +244,9 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   /**
    * Whether the record comes from Debezium's {@code PostgresConnector}. This cannot be checked when
    * the configuration is validated, because Connect does not tell an SMT which connector it belongs
-   * to. The method therefore looks at the record's offset. The offsets of {@code PostgresConnector} have the key {@code lsn_proc}. Those of {@code OutboxCdcSource} can have that key too, but only they have the key {@code outbox_source}.
+   * to. The method therefore looks at the record's offset. The offsets of {@code PostgresConnector}
+   * have the key {@code lsn_proc}. Those of {@code OutboxCdcSource} can have that key too, but only
+   * they have the key {@code outbox_source}.
    */
   private boolean isFromPostgresConnector(R record) {
     return record instanceof SourceRecord source
@@ -259,8 +268,8 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   /**
    * Quarantines a logical decoding message that has an outbox prefix, or fails the task. {@code
    * OutboxMessage} converts every valid message to a row before this SMT. If a valid message
-   * arrives here, the connector's list of transforms is misconfigured and the message is not at fault. Such a message
-   * therefore always fails the task, and is never quarantined.
+   * arrives here, the connector's list of transforms is misconfigured and the message is not at
+   * fault. Such a message therefore always fails the task, and is never quarantined.
    */
   private R rejectMessage(R record, LogicalMessage message) {
     if (message.row().isPresent()) {

@@ -84,7 +84,8 @@ final class OutboxGuardConfig extends AbstractConfig {
   }
 
   /**
-   * Creates the rules that each row is checked against. The rules cache topic names while they check rows. Each call returns a new instance, whose cache is empty.
+   * Creates the rules that each row is checked against. The rules cache topic names while they
+   * check rows. Each call returns a new instance, whose cache is empty.
    *
    * @throws ConfigException if a type in {@code aggregate.types} does not give a valid topic name
    */

@@ -32,11 +32,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adds headers to the record of an outbox insert: the event ID, the event type, and the members of the JSON object in the row's column {@code headers}. Put this SMT before Debezium's EventRouter transform, which unwraps the row and
- * adds the header {@code id}. A record that is not an outbox insert is returned unchanged, as the same object.
+ * Adds headers to the record of an outbox insert: the event ID, the event type, and the members of
+ * the JSON object in the row's column {@code headers}. Put this SMT before Debezium's EventRouter
+ * transform, which unwraps the row and adds the header {@code id}. A record that is not an outbox
+ * insert is returned unchanged, as the same object.
  *
- * <p>The input is never changed, and applying this SMT twice has the same result as applying it once. Safe for use by
- * many threads once configured; does no I/O.
+ * <p>The input is never changed, and applying this SMT twice has the same result as applying it
+ * once. Safe for use by many threads once configured; does no I/O.
  *
  * @param <R> the type of the records. Debezium's change events are source records.
  */
@@ -171,7 +173,9 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
   private R withHeaders(R record, CapturedRow row, HeaderSet headers) {
     String adoptedId = headers.adoptedId();
     if (row.text(Column.ID).equals(adoptedId) && record.headers().lastWithName("eventId") != null) {
-      // This SMT has already processed the record, so there is nothing left to do. The event was forwarded to the outbox from an application's own table, and adoptedId is the ID that it had there. The earlier run of this SMT has replaced the row's UUID with that ID.
+      // This SMT has already processed the record, so there is nothing left to do. The event was
+      // forwarded to the outbox from an application's own table, and adoptedId is the ID that it
+      // had there. The earlier run of this SMT has replaced the row's UUID with that ID.
       return record;
     }
     return record.newRecord(

@@ -52,7 +52,10 @@ public final class OutboxRecord<R extends ConnectRecord<R>>
   }
 
   /**
-   * Routes a record to its explicit topic, if it has one. The payload column of such an event contains an {@link Envelope}, which is a JSON object with the topic and the record's actual value. A record with a malformed envelope passes unchanged, and {@code OutboxConverter} later rejects it.
+   * Routes a record to its explicit topic, if it has one. The payload column of such an event
+   * contains an {@link Envelope}, which is a JSON object with the topic and the record's actual
+   * value. A record with a malformed envelope passes unchanged, and {@code OutboxConverter} later
+   * rejects it.
    */
   @Override
   public R apply(R record) {

@@ -4,9 +4,9 @@ import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.Struct;
 
 /**
- * A struct whose method {@code validate} does nothing, because each call of {@code put} has already validated its value. This
- * saves work, because an ordinary {@code Struct} validates all its fields again when it is put into
- * another struct.
+ * A struct whose method {@code validate} does nothing, because each call of {@code put} has already
+ * validated its value. This saves work, because an ordinary {@code Struct} validates all its fields
+ * again when it is put into another struct.
  */
 public final class CheckedStruct extends Struct {
 

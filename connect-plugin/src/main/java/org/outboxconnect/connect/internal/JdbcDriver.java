@@ -8,8 +8,9 @@ import org.outboxconnect.postgresql.internal.Jdbc;
 
 /**
  * Connects through the PostgreSQL JDBC driver, and explains the failure if the driver is missing.
- * The driver can be missing with the slim archive, which is the plugin's distribution for workers that already have Debezium. That archive contains no JDBC driver. Without this class, Connect would report only a {@code
- * LinkageError} without its cause.
+ * The driver can be missing with the slim archive, which is the plugin's distribution for workers
+ * that already have Debezium. That archive contains no JDBC driver. Without this class, Connect
+ * would report only a {@code LinkageError} without its cause.
  */
 public final class JdbcDriver {
 
@@ -17,7 +18,8 @@ public final class JdbcDriver {
 
   /**
    * Opens a connection. If the login uses a token from an authentication plugin, a rejected token
-   * is reported as a transient failure, because the plugin supplies a new token for the next attempt.
+   * is reported as a transient failure, because the plugin supplies a new token for the next
+   * attempt.
    */
   public static Connection connect(String url, Properties properties) throws SQLException {
     require();
@@ -28,7 +30,9 @@ public final class JdbcDriver {
       if (hasPlugin && String.valueOf(e.getSQLState()).startsWith("28")) {
         throw new RejectedToken(String.valueOf(e.getMessage()));
       } else if (hasPlugin && "99999".equals(e.getSQLState()) && e.getCause() != null) {
-        // The authentication plugin has thrown an exception, which the driver wraps in a generic error with SQLSTATE 99999. Report only the class of the plugin's exception, because its message could quote a secret.
+        // The authentication plugin has thrown an exception, which the driver wraps in a generic
+        // error with SQLSTATE 99999. Report only the class of the plugin's exception, because its
+        // message could quote a secret.
         throw new RejectedToken(e.getCause().getClass().getName());
       }
       throw e;
@@ -51,7 +55,10 @@ public final class JdbcDriver {
   }
 
   /**
-   * A failed login with an authentication plugin's token. This exception has SQLSTATE 08001 (unable to connect), which the relay treats as transient and retries. The driver's exception is not attached as the cause. The relay judges a failure by the innermost SQLSTATE in the chain of causes, so the driver's SQLSTATE would hide 08001.
+   * A failed login with an authentication plugin's token. This exception has SQLSTATE 08001 (unable
+   * to connect), which the relay treats as transient and retries. The driver's exception is not
+   * attached as the cause. The relay judges a failure by the innermost SQLSTATE in the chain of
+   * causes, so the driver's SQLSTATE would hide 08001.
    */
   public static final class RejectedToken extends SQLException {
     private static final long serialVersionUID = 1L;

@@ -12,7 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps validation errors visible although the Connect worker masks them. If a key's value comes from a config provider, newer workers replace the key's validation error with a generic text, because the error could reveal that value. The presets take every {@code database.*} value from a config provider.
+ * Keeps validation errors visible although the Connect worker masks them. If a key's value comes
+ * from a config provider, newer workers replace the key's validation error with a generic text,
+ * because the error could reveal that value. The presets take every {@code database.*} value from a
+ * config provider.
  */
 public final class MaskedErrors {
 
@@ -24,7 +27,9 @@ public final class MaskedErrors {
   private MaskedErrors() {}
 
   /**
-   * Logs the errors of {@code database.*} keys, and also reports the advice in those errors under the key {@code connector.class}. The value of that key does not come from a config provider, so the worker does not mask its errors.
+   * Logs the errors of {@code database.*} keys, and also reports the advice in those errors under
+   * the key {@code connector.class}. The value of that key does not come from a config provider, so
+   * the worker does not mask its errors.
    */
   public static Config explain(Config result, Map<String, String> settings) {
     List<ConfigValue> values = new ArrayList<>(result.configValues());
@@ -50,7 +55,9 @@ public final class MaskedErrors {
   }
 
   /**
-   * Explains the error of a key whose value is still a reference to a config provider. If the worker cannot resolve a reference, it passes the reference's text to the connector, and that text then fails validation.
+   * Explains the error of a key whose value is still a reference to a config provider. If the
+   * worker cannot resolve a reference, it passes the reference's text to the connector, and that
+   * text then fails validation.
    */
   private static ConfigValue withMissingProvider(ConfigValue value, Map<String, String> settings) {
     Matcher reference = REFERENCE.matcher(String.valueOf(settings.get(value.name())));

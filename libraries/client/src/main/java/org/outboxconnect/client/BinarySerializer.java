@@ -14,7 +14,8 @@ public interface BinarySerializer<T> {
    * Returns the record's value. Returning null is an error, and does not produce a tombstone.
    *
    * @param topic the topic that the relay will send the event to
-   * @param headers the event's headers, which the serializer may change. If they contain no {@code content-type} afterwards, that header is set to {@code application/octet-stream}
+   * @param headers the event's headers, which the serializer may change. If they contain no {@code
+   *     content-type} afterwards, that header is set to {@code application/octet-stream}
    * @throws Exception if serialization fails. The caller then gets an {@link InvalidEventException}
    *     that names only the type of this exception, because the exception's message may quote the
    *     payload

@@ -26,7 +26,9 @@ public interface CurrentTransaction {
   void preventCommit() throws SQLException;
 
   /**
-   * Returns the implementation for JDBC. To prevent a commit after a failure, that implementation closes the connection. A rollback alone would not be enough, because the application's later statements would begin a new transaction, which could commit.
+   * Returns the implementation for JDBC. To prevent a commit after a failure, that implementation
+   * closes the connection. A rollback alone would not be enough, because the application's later
+   * statements would begin a new transaction, which could commit.
    */
   static CurrentTransaction jdbc(OutboxWriter writer, ConnectionSource connections) {
     return new JdbcTransaction(

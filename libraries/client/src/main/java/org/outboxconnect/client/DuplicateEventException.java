@@ -7,7 +7,9 @@ import java.util.UUID;
  * The outbox already contains an event with this ID. The transaction is aborted; the caller must
  * roll back.
  *
- * <p>The outbox detects a duplicate ID only while the row of the earlier event exists. In mode {@link OutboxMode#RETAINED}, that row exists until housekeeping removes it. Consumers detect duplicates whether or not the row still exists.
+ * <p>The outbox detects a duplicate ID only while the row of the earlier event exists. In mode
+ * {@link OutboxMode#RETAINED}, that row exists until housekeeping removes it. Consumers detect
+ * duplicates whether or not the row still exists.
  */
 public final class DuplicateEventException extends OutboxException {
 

@@ -44,7 +44,8 @@ final class EventColumns {
   /**
    * Checks all events, and only then uploads the large payloads.
    *
-   * @param trace the caller's trace context, which is added to the events that have no trace context of their own
+   * @param trace the caller's trace context, which is added to the events that have no trace
+   *     context of their own
    */
   static EventColumns of(
       List<OutboxEvent> events, EventRules rules, PayloadRules payloads, TraceContext trace) {
@@ -115,7 +116,10 @@ final class EventColumns {
   }
 
   /**
-   * Returns the text to store in the column {@code payload}. That is normally the given value itself. An event can also have an <i>explicit topic</i>, which it names itself instead of getting its topic from its aggregate type. For such an event, the text is an {@link Envelope} that wraps the value together with that topic.
+   * Returns the text to store in the column {@code payload}. That is normally the given value
+   * itself. An event can also have an <i>explicit topic</i>, which it names itself instead of
+   * getting its topic from its aggregate type. For such an event, the text is an {@link Envelope}
+   * that wraps the value together with that topic.
    */
   static String stored(OutboxEvent event, String value) {
     return event.topic().isEmpty()
@@ -129,7 +133,10 @@ final class EventColumns {
     return Arrays.asList(topics);
   }
 
-  /** Returns the index of the first event that has a binary payload or is a tombstone. Returns {@link OutboxException#NO_EVENT} if all payloads are JSON. */
+  /**
+   * Returns the index of the first event that has a binary payload or is a tombstone. Returns
+   * {@link OutboxException#NO_EVENT} if all payloads are JSON.
+   */
   int firstBinary() {
     return firstBinary;
   }
@@ -144,8 +151,9 @@ final class EventColumns {
   }
 
   /**
-   * Returns the arguments for the write function in PostgreSQL. If an event has an explicit topic, the JSON object of its headers gets an extra member that names the topic. That member makes the function check whether the topic is allowed. See {@link
-   * Envelope#TOPIC_MEMBER}.
+   * Returns the arguments for the write function in PostgreSQL. If an event has an explicit topic,
+   * the JSON object of its headers gets an extra member that names the topic. That member makes the
+   * function check whether the topic is allowed. See {@link Envelope#TOPIC_MEMBER}.
    */
   List<String[]> arguments() {
     String[] given = headers.clone();
@@ -158,7 +166,10 @@ final class EventColumns {
     return List.of(ids, aggregateTypes, aggregateIds, eventTypes, payloads, given);
   }
 
-  /** Returns the columns as the table stores them, without the extra member that {@link #arguments} adds to the headers. */
+  /**
+   * Returns the columns as the table stores them, without the extra member that {@link #arguments}
+   * adds to the headers.
+   */
   List<String[]> arrays() {
     return List.of(ids, aggregateTypes, aggregateIds, eventTypes, payloads, headers);
   }
@@ -177,7 +188,10 @@ final class EventColumns {
         .toList();
   }
 
-  /** Returns the aggregate types and the aggregate IDs, as arguments for the statement that locks the events' aggregates. */
+  /**
+   * Returns the aggregate types and the aggregate IDs, as arguments for the statement that locks
+   * the events' aggregates.
+   */
   List<String[]> aggregates() {
     return List.of(aggregateTypes, aggregateIds);
   }

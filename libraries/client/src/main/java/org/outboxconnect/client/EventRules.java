@@ -21,10 +21,12 @@ import org.outboxconnect.contract.internal.Topics;
  * Refuses events that PostgreSQL could not store or Kafka could not deliver. The table's CHECK
  * constraints enforce the same rules for other writers.
  *
- * @param topics the pattern that turns an aggregate type into a topic name. An event is refused if the resulting name is invalid
+ * @param topics the pattern that turns an aggregate type into a topic name. An event is refused if
+ *     the resulting name is invalid
  * @param explicit the topics that an event may name explicitly, instead of getting its topic from
  *     its aggregate type; null if only the database or the relay checks explicit topics
- * @param isOneTable whether the writer uses the one-table setup. Its relay, Debezium's {@code PostgresConnector}, delivers only JSON events that get their topic from their aggregate type
+ * @param isOneTable whether the writer uses the one-table setup. Its relay, Debezium's {@code
+ *     PostgresConnector}, delivers only JSON events that get their topic from their aggregate type
  */
 record EventRules(TopicPattern topics, @Nullable ExplicitTopics explicit, boolean isOneTable) {
 

@@ -27,7 +27,15 @@ final class FunctionWrites implements PostgresWrites {
       "if the database should have only an outbox table, call oneTable() on the writer's builder instead, as in docs/guides/one-table.md";
 
   /**
-   * Calls the write function with one array per column. The SQL text is the same for any number of events, so that the driver prepares it once. <p>Every parameter is cast to text[], so that PostgreSQL, not the driver, turns text into uuid and jsonb. That is needed for the Vert.x client, which accepts an array of strings only for a parameter whose type is text[]. <p>The function returns the event IDs. The writer already knows them, so the statement returns only their number.
+   * Calls the write function with one array per column. The SQL text is the same for any number of
+   * events, so that the driver prepares it once.
+   *
+   * <p>Every parameter is cast to text[], so that PostgreSQL, not the driver, turns text into uuid
+   * and jsonb. That is needed for the Vert.x client, which accepts an array of strings only for a
+   * parameter whose type is text[].
+   *
+   * <p>The function returns the event IDs. The writer already knows them, so the statement returns
+   * only their number.
    */
   private static final String ARRAY_FORM =
       "SELECT pg_catalog.cardinality(%s(?::text[]::uuid[], ?::text[], ?::text[], ?::text[], ?::text[], ?::text[]))";
@@ -54,7 +62,8 @@ final class FunctionWrites implements PostgresWrites {
   }
 
   /**
-   * Identifies a database and a role. The address is the JDBC URL without its parameters. Those can contain a password that keeps changing, which would make one login look like many.
+   * Identifies a database and a role. The address is the JDBC URL without its parameters. Those can
+   * contain a password that keeps changing, which would make one login look like many.
    */
   private record Login(String address, String role) {}
 
@@ -99,7 +108,10 @@ final class FunctionWrites implements PostgresWrites {
   }
 
   /**
-   * Whether the row form can write these events. The row form takes only a single event. It cannot take a JSON event that names its own topic, because the size of such a payload has to be measured on the original text. Only the array form can measure that text, since the row form receives the payload already converted to {@code jsonb}.
+   * Whether the row form can write these events. The row form takes only a single event. It cannot
+   * take a JSON event that names its own topic, because the size of such a payload has to be
+   * measured on the original text. Only the array form can measure that text, since the row form
+   * receives the payload already converted to {@code jsonb}.
    */
   private static boolean fitsRowForm(EventColumns columns) {
     return columns.size() == 1

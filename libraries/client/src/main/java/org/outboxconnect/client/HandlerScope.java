@@ -10,7 +10,9 @@ import org.outboxconnect.client.internal.jdbc.TransactionStatus;
 import org.outboxconnect.sql.SqlDialect.TransactionMark;
 
 /**
- * Sets a savepoint around the work that records messages in the inbox and applies them with the application's handler. A failure rolls back to the savepoint. The failed work therefore leaves nothing behind, even if the caller catches the exception and commits.
+ * Sets a savepoint around the work that records messages in the inbox and applies them with the
+ * application's handler. A failure rolls back to the savepoint. The failed work therefore leaves
+ * nothing behind, even if the caller catches the exception and commits.
  */
 final class HandlerScope {
 
@@ -23,7 +25,8 @@ final class HandlerScope {
   }
 
   /**
-   * Runs the body inside a savepoint. When this method returns normally, the transaction can be committed.
+   * Runs the body inside a savepoint. When this method returns normally, the transaction can be
+   * committed.
    *
    * @param what describes the operation for error messages, for example "apply 3 messages"
    */
@@ -43,7 +46,10 @@ final class HandlerScope {
   }
 
   /**
-   * Calls the handler with a {@link HandlerConnection}, which rejects commits and rollbacks. This method throws if the transaction has nevertheless ended inside the handler. On databases other than PostgreSQL, a deadlock or a failed append to the outbox ends the transaction, even if the handler catches the exception. Whatever the handler writes afterwards must not commit.
+   * Calls the handler with a {@link HandlerConnection}, which rejects commits and rollbacks. This
+   * method throws if the transaction has nevertheless ended inside the handler. On databases other
+   * than PostgreSQL, a deadlock or a failed append to the outbox ends the transaction, even if the
+   * handler catches the exception. Whatever the handler writes afterwards must not commit.
    */
   static <X extends Exception> void handle(Connection connection, String what, Handler<X> handler)
       throws SQLException, X {
@@ -76,7 +82,8 @@ final class HandlerScope {
   }
 
   /**
-   * Releases the savepoint. The release also serves as a check: the server rejects it if the transaction is aborted or has ended, which the driver may not have noticed.
+   * Releases the savepoint. The release also serves as a check: the server rejects it if the
+   * transaction is aborted or has ended, which the driver may not have noticed.
    */
   private void release(ManagedSavepoint savepoint) throws SQLException {
     try {

@@ -21,9 +21,10 @@ import org.outboxconnect.client.internal.jdbc.InboxRecorder;
  * Records which messages a consumer has applied, in the transaction that applies them, so that a
  * message that is delivered twice takes effect once.
  *
- * <p>An inbox is thread-safe, but a {@link Connection} is not. The inbox uses a connection that you pass only on the calling thread, and never keeps, commits or closes it. On databases other than PostgreSQL, a failure to
- * record a message rolls the whole transaction back. So does a deadlock or a failed append to the
- * outbox, even if the handler catches the exception.
+ * <p>An inbox is thread-safe, but a {@link Connection} is not. The inbox uses a connection that you
+ * pass only on the calling thread, and never keeps, commits or closes it. On databases other than
+ * PostgreSQL, a failure to record a message rolls the whole transaction back. So does a deadlock or
+ * a failed append to the outbox, even if the handler catches the exception.
  *
  * <p>{@link #apply(DataSource, UUID, InboxHandler)} opens a transaction, records the message, calls
  * the handler and commits. {@link #apply(Connection, UUID, InboxHandler)} and {@link #applyAll}
@@ -32,13 +33,17 @@ import org.outboxconnect.client.internal.jdbc.InboxRecorder;
  * message causes.
  *
  * <p>On PostgreSQL, {@link #record} and {@code apply} need only the table {@code inbox}, with the
- * primary key {@code (consumer, message_id)}. The methods that take a list of IDs also need the objects that the inbox migrations create.
+ * primary key {@code (consumer, message_id)}. The methods that take a list of IDs also need the
+ * objects that the inbox migrations create.
  *
  * <p>If table {@code inbox} cannot detect duplicates, for example because its primary key is
- * missing, every call throws {@link OutboxException} and the caller must roll back. The inbox checks the table on first use, and again every second. It also checks the table's indexes before it reports a message as a duplicate. A unique
- * index on columns that you added is accepted. <p>If {@code synchronous_commit} is off, every call
- * turns it on for the rest of the transaction, so that the message can be acknowledged as soon as
- * the commit returns. Other values of that setting stay unchanged.
+ * missing, every call throws {@link OutboxException} and the caller must roll back. The inbox
+ * checks the table on first use, and again every second. It also checks the table's indexes before
+ * it reports a message as a duplicate. A unique index on columns that you added is accepted.
+ *
+ * <p>If {@code synchronous_commit} is off, every call turns it on for the rest of the transaction,
+ * so that the message can be acknowledged as soon as the commit returns. Other values of that
+ * setting stay unchanged.
  */
 public final class Inbox {
 
@@ -60,7 +65,8 @@ public final class Inbox {
   /**
    * Returns the inbox of one consumer. Consumers with different names each apply a message once.
    *
-   * @param consumer the consumer's name, of at most 200 characters. It must stay the same across restarts, and be the same in all instances of the consumer
+   * @param consumer the consumer's name, of at most 200 characters. It must stay the same across
+   *     restarts, and be the same in all instances of the consumer
    * @throws IllegalArgumentException if the name is blank, too long or can't be stored
    */
   public static Inbox forConsumer(String consumer) {
@@ -83,7 +89,8 @@ public final class Inbox {
    * Returns this consumer's inbox in the given schema, instead of on the connection's search path.
    * Use it if the application has a table named {@code inbox} of its own.
    *
-   * @param schema the schema in which the inbox migrations ran. Its name must consist of 1 to 63 ASCII letters, digits, _ or -
+   * @param schema the schema in which the inbox migrations ran. Its name must consist of 1 to 63
+   *     ASCII letters, digits, _ or -
    * @throws IllegalArgumentException if the schema's name does not have that form
    */
   public Inbox inSchema(String schema) {
@@ -91,10 +98,11 @@ public final class Inbox {
   }
 
   /**
-   * Returns the message ID of a Kafka record, which you then pass to {@link #record} or {@code apply}. That is normally the event's ID. The
-   * exception is a record from a replay, in which an operator has past events published again. If
-   * the replay is addressed to this consumer, the result is derived from the event's ID and the
-   * replay's ID. The consumer thus applies the event exactly once more, however often the replayed record is delivered.
+   * Returns the message ID of a Kafka record, which you then pass to {@link #record} or {@code
+   * apply}. That is normally the event's ID. The exception is a record from a replay, in which an
+   * operator has past events published again. If the replay is addressed to this consumer, the
+   * result is derived from the event's ID and the replay's ID. The consumer thus applies the event
+   * exactly once more, however often the replayed record is delivered.
    *
    * @param eventId the record's header {@code id}
    * @param headers the record's headers; only {@code outboxReplayId} and {@code outboxReplayFor}
@@ -115,12 +123,16 @@ public final class Inbox {
   }
 
   /**
-   * Records that this consumer applies the message, in the caller's transaction. If that transaction rolls back, the message counts as never seen.
+   * Records that this consumer applies the message, in the caller's transaction. If that
+   * transaction rolls back, the message counts as never seen.
    *
-   * <p>If another transaction has recorded the same message and is still open, this call waits for that transaction to end. If it commits, the outcome is {@link InboxOutcome#DUPLICATE}. If it rolls back, the outcome is {@link InboxOutcome#FIRST_TIME}. At REPEATABLE READ and SERIALIZABLE the waiting call fails
-   * with SQLSTATE 40001 instead, and the caller retries its transaction.
+   * <p>If another transaction has recorded the same message and is still open, this call waits for
+   * that transaction to end. If it commits, the outcome is {@link InboxOutcome#DUPLICATE}. If it
+   * rolls back, the outcome is {@link InboxOutcome#FIRST_TIME}. At REPEATABLE READ and SERIALIZABLE
+   * the waiting call fails with SQLSTATE 40001 instead, and the caller retries its transaction.
    *
-   * @param connection the connection on which the caller writes the message's effect. It must be open, with auto-commit off
+   * @param connection the connection on which the caller writes the message's effect. It must be
+   *     open, with auto-commit off
    * @param messageId the record's header {@code id}
    * @return whether to apply the message or to skip it
    * @throws UnusableConnectionException if the connection is closed, read-only or in auto-commit
@@ -138,9 +150,12 @@ public final class Inbox {
   }
 
   /**
-   * Records that this consumer applies the messages. This has the same result as calling {@link #record} for each message, but takes one statement. Two concurrent calls do not deadlock, even if their lists overlap.
+   * Records that this consumer applies the messages. This has the same result as calling {@link
+   * #record} for each message, but takes one statement. Two concurrent calls do not deadlock, even
+   * if their lists overlap.
    *
-   * @param connection the connection on which the caller writes the messages' effects. It must be open, with auto-commit off
+   * @param connection the connection on which the caller writes the messages' effects. It must be
+   *     open, with auto-commit off
    * @param messageIds the records' headers {@code id}; may be empty
    * @return an outcome for each ID, in the same order. If an ID is repeated in the list, every
    *     occurrence after the first is a duplicate
@@ -182,8 +197,10 @@ public final class Inbox {
    *
    * @param connection open connection with auto-commit off
    * @param messageId the record's header {@code id}
-   * @param handler applies the message, on the calling thread and the given connection. It is not called for a duplicate
-   * @return {@link InboxOutcome#FIRST_TIME} if the handler was called. The caller can then commit the handler's changes and the inbox row
+   * @param handler applies the message, on the calling thread and the given connection. It is not
+   *     called for a duplicate
+   * @return {@link InboxOutcome#FIRST_TIME} if the handler was called. The caller can then commit
+   *     the handler's changes and the inbox row
    * @throws X what the handler threw
    * @throws AbortedTransactionException if a statement of the handler failed and the handler still
    *     returned normally
@@ -214,10 +231,13 @@ public final class Inbox {
   }
 
   /**
-   * Records the messages in the caller's transaction, and applies those that are not duplicates. If one message fails, none is applied. In all other respects, this method behaves like {@link #apply(Connection, UUID, InboxHandler)}.
+   * Records the messages in the caller's transaction, and applies those that are not duplicates. If
+   * one message fails, none is applied. In all other respects, this method behaves like {@link
+   * #apply(Connection, UUID, InboxHandler)}.
    *
    * @param messageIds the records' headers {@code id}; may be empty
-   * @param handler applies the messages in a single call. It is not called if all messages are duplicates
+   * @param handler applies the messages in a single call. It is not called if all messages are
+   *     duplicates
    * @return an outcome for each id, as {@link #recordAll} does
    * @throws X what the handler threw
    * @throws SQLException if the server refuses, as with {@link #apply(Connection, UUID,
@@ -251,12 +271,19 @@ public final class Inbox {
   }
 
   /**
-   * Opens a transaction, records the message, applies it unless it is a duplicate, and commits. If two calls apply the same message concurrently, the second call waits for the first. It then returns {@link InboxOutcome#DUPLICATE}, or applies the message itself if the first call has failed. This holds at every isolation level.
+   * Opens a transaction, records the message, applies it unless it is a duplicate, and commits. If
+   * two calls apply the same message concurrently, the second call waits for the first. It then
+   * returns {@link InboxOutcome#DUPLICATE}, or applies the message itself if the first call has
+   * failed. This holds at every isolation level.
    *
-   * <p>After a serialization failure or deadlock (SQLSTATE 40001 or 40P01, even as the cause of another exception), the
-   * transaction is retried and the handler is called again, up to ten attempts in total. If this method throws, the message counts as never seen, except in two cases. If the connection broke during the commit, the outcome is unknown. If the handler has run an SQL statement that commits, the committed changes stay.
+   * <p>After a serialization failure or deadlock (SQLSTATE 40001 or 40P01, even as the cause of
+   * another exception), the transaction is retried and the handler is called again, up to ten
+   * attempts in total. If this method throws, the message counts as never seen, except in two
+   * cases. If the connection broke during the commit, the outcome is unknown. If the handler has
+   * run an SQL statement that commits, the committed changes stay.
    *
-   * @param dataSource provides a connection for each attempt. The inbox restores the connection's auto-commit mode before it returns the connection
+   * @param dataSource provides a connection for each attempt. The inbox restores the connection's
+   *     auto-commit mode before it returns the connection
    * @param messageId the record's header {@code id}
    * @param handler applies the message, on the calling thread. It is not called for a duplicate
    * @return the outcome, which is already committed. Acknowledge the message only after this method
@@ -264,7 +291,8 @@ public final class Inbox {
    * @throws X what the handler threw
    * @throws AbortedTransactionException if a statement of the handler failed and the handler still
    *     returned normally
-   * @throws EndedTransactionException if the handler tried to end the transaction, or has ended it with an SQL statement
+   * @throws EndedTransactionException if the handler tried to end the transaction, or has ended it
+   *     with an SQL statement
    * @throws MissingSchemaException if the migrations have not been run
    * @throws SQLException if there is no connection, or the server refuses
    */

@@ -20,7 +20,11 @@ import org.outboxconnect.client.internal.InboxSchema;
  */
 final class InboxChecks {
 
-  /** An SQL expression that identifies the inbox table. Its value differs between servers, databases and schemas, and changes when the table is rewritten. It is the key by which this class remembers the tables that it has checked. */
+  /**
+   * An SQL expression that identifies the inbox table. Its value differs between servers, databases
+   * and schemas, and changes when the table is rewritten. It is the key by which this class
+   * remembers the tables that it has checked.
+   */
   private static final String TABLE_IDENTITY =
       """
       pg_catalog.concat_ws(' ', pg_catalog.pg_postmaster_start_time(), pg_catalog.current_database(),
@@ -38,10 +42,11 @@ final class InboxChecks {
     this.schema = schema;
   }
 
-  /** A statement that records messages in the inbox, in two forms. Both return two columns: {@link #TABLE_IDENTITY}, and whether the
-   * statement found the table free of defects. The {@code checking} form inspects the table, which
-   * saves the round trip of a separate check. The {@code plain} form inspects nothing, and always
-   * returns false in the second column.
+  /**
+   * A statement that records messages in the inbox, in two forms. Both return two columns: {@link
+   * #TABLE_IDENTITY}, and whether the statement found the table free of defects. The {@code
+   * checking} form inspects the table, which saves the round trip of a separate check. The {@code
+   * plain} form inspects nothing, and always returns false in the second column.
    */
   record Sql(String plain, String checking) {
     /** Creates both forms from a template that has one {@code %s} for those two columns. */
@@ -80,7 +85,9 @@ final class InboxChecks {
   }
 
   /**
-   * Checks the table for defects. If there is a defect, this method aborts the transaction and throws. Without the abort, the caller could commit the inbox row of a message that it has not applied.
+   * Checks the table for defects. If there is a defect, this method aborts the transaction and
+   * throws. Without the abort, the caller could commit the inbox row of a message that it has not
+   * applied.
    */
   void check(Connection connection, String what) throws SQLException {
     Optional<InboxDefect> defect = Backend.of(connection).findDefect(schema);

@@ -12,9 +12,12 @@ import java.util.UUID;
 public interface InboxHandler<X extends Exception> {
 
   /**
-   * Writes the effect of the message on the given connection. The handler must not commit, roll back or close the connection.
+   * Writes the effect of the message on the given connection. The handler must not commit, roll
+   * back or close the connection.
    *
-   * <p>A rollback does not undo the handler's calls to other systems, and the handler may repeat those calls when the message is redelivered. Pass the message's ID to such a call as its idempotency key, so that the other system can detect the duplicate.
+   * <p>A rollback does not undo the handler's calls to other systems, and the handler may repeat
+   * those calls when the message is redelivered. Pass the message's ID to such a call as its
+   * idempotency key, so that the other system can detect the duplicate.
    *
    * @param messageId id of the message, the same at each delivery
    * @throws X if the message can't be applied: the effect and the message's inbox row are rolled

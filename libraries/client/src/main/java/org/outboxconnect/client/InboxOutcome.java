@@ -6,6 +6,9 @@ public enum InboxOutcome {
   /** This consumer had not recorded the message: apply it in the same transaction. */
   FIRST_TIME,
 
-  /** This consumer has recorded the message before, and that inbox row was committed. Skip the message. */
+  /**
+   * This consumer has recorded the message before, and that inbox row was committed. Skip the
+   * message.
+   */
   DUPLICATE
 }

@@ -16,7 +16,9 @@ public final class InvalidEventException extends OutboxException {
     super(message, cause);
   }
 
-  // The message quotes the EventFault, which is safe because an EventFault contains no event content. The EventFault is not kept as the cause, because its stack trace would only repeat this exception's stack trace.
+  // The message quotes the EventFault, which is safe because an EventFault contains no event
+  // content. The EventFault is not kept as the cause, because its stack trace would only repeat
+  // this exception's stack trace.
   InvalidEventException(OutboxEvent event, int index, int count, EventFault fault) {
     super(
         ("Cannot append event [index %d of %d, id %s]: %s. Nothing was sent, the transaction is"

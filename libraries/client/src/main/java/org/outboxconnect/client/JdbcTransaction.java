@@ -32,7 +32,9 @@ record JdbcTransaction(OutboxWriter writer, ConnectionSource connections)
   public void preventCommit() throws SQLException {
     Connection connection = connections.get();
     if (HandlerConnection.unguarded(connection) != connection) {
-      // The record was sent by an inbox handler, the application's code that applies a consumed message. Only roll back, and leave the connection open. The inbox notices the rollback, and counts it as a failed attempt to apply that message.
+      // The record was sent by an inbox handler, the application's code that applies a consumed
+      // message. Only roll back, and leave the connection open. The inbox notices the rollback, and
+      // counts it as a failed attempt to apply that message.
       SqlRefusal.rollBack(connection);
     } else if (!connection.isClosed()
         && !connection.getAutoCommit()

@@ -17,7 +17,8 @@ import org.outboxconnect.contract.internal.Utf8;
  * Adapts a Kafka {@link Serializer}, such as that of a schema registry. It needs {@code
  * kafka-clients}, and is as thread-safe as the serializer.
  *
- * <p>Headers that the serializer adds become headers of the event. An outbox stores one string per header name, so a header that is null, repeated or not UTF-8 text causes an {@link
+ * <p>Headers that the serializer adds become headers of the event. An outbox stores one string per
+ * header name, so a header that is null, repeated or not UTF-8 text causes an {@link
  * InvalidEventException}.
  */
 public final class KafkaPayloadSerializer<T> implements BinarySerializer<T> {
@@ -33,7 +34,8 @@ public final class KafkaPayloadSerializer<T> implements BinarySerializer<T> {
   /**
    * Adapts a serializer, which the caller configures and closes.
    *
-   * @param contentType the value of the header {@code content-type}, unless the event or the serializer sets that header
+   * @param contentType the value of the header {@code content-type}, unless the event or the
+   *     serializer sets that header
    */
   public static <T> KafkaPayloadSerializer<T> of(Serializer<T> serializer, String contentType) {
     return new KafkaPayloadSerializer<>(serializer, contentType);

@@ -42,7 +42,8 @@ record LargePayloads(PayloadStore store, int thresholdBytes, int maxBytes) {
   }
 
   /**
-   * Returns the event as it will be published, but with an empty payload. After the upload, the caller replaces the empty payload with the reference to the uploaded payload.
+   * Returns the event as it will be published, but with an empty payload. After the upload, the
+   * caller replaces the empty payload with the reference to the uploaded payload.
    */
   static OutboxEvent placeholder(OutboxEvent event) {
     Map<String, String> headers = new LinkedHashMap<>(event.headers());

@@ -5,7 +5,10 @@ import static java.util.Objects.requireNonNull;
 
 import java.util.UUID;
 
-/** Converts event IDs that are not UUIDs into the UUIDs that the {@link Inbox} needs. Such IDs come from other outbox implementations, for example from a {@code bigserial} column. */
+/**
+ * Converts event IDs that are not UUIDs into the UUIDs that the {@link Inbox} needs. Such IDs come
+ * from other outbox implementations, for example from a {@code bigserial} column.
+ */
 public final class MessageIds {
 
   private MessageIds() {}

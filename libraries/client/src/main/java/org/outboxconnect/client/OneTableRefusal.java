@@ -7,7 +7,8 @@ import org.outboxconnect.client.internal.jdbc.OneTableSql;
 import org.outboxconnect.client.internal.jdbc.TableName;
 
 /**
- * Turns a failed write into an exception whose advice fits the one-table setup. The advice for a full installation would not fit, because the one-table setup has no migrations or group roles.
+ * Turns a failed write into an exception whose advice fits the one-table setup. The advice for a
+ * full installation would not fit, because the one-table setup has no migrations or group roles.
  */
 final class OneTableRefusal {
 
@@ -18,7 +19,8 @@ final class OneTableRefusal {
   /**
    * Returns the exception that the writer throws in place of the JDBC driver's exception.
    *
-   * @throws SQLException with the same SQLSTATE, if there is nothing to add to the server's error; see {@link ServerRefusal#explain(SQLException, Call)}
+   * @throws SQLException with the same SQLSTATE, if there is nothing to add to the server's error;
+   *     see {@link ServerRefusal#explain(SQLException, Call)}
    */
   static OutboxException explain(
       SQLException failure, TableName table, List<String> ids, String what) throws SQLException {

@@ -14,7 +14,8 @@ import org.outboxconnect.client.internal.jdbc.TableName;
 import org.outboxconnect.client.internal.jdbc.TextArrays;
 
 /**
- * Writes events in the one-table setup. It sends an {@code INSERT}, which Debezium reads from the WAL. Unless the mode is {@code RETAINED}, it then deletes the same rows.
+ * Writes events in the one-table setup. It sends an {@code INSERT}, which Debezium reads from the
+ * WAL. Unless the mode is {@code RETAINED}, it then deletes the same rows.
  */
 final class OneTableWrites implements PostgresWrites {
 
@@ -80,7 +81,8 @@ final class OneTableWrites implements PostgresWrites {
   }
 
   /**
-   * Returns the arrays of the six inserted columns, followed by the array of event IDs once more. The last array is the parameter of the {@code DELETE}, or of the check of the row count.
+   * Returns the arrays of the six inserted columns, followed by the array of event IDs once more.
+   * The last array is the parameter of the {@code DELETE}, or of the check of the row count.
    */
   private static List<String[]> withIds(EventColumns columns) {
     List<String[]> parameters = new ArrayList<>(columns.arrays());

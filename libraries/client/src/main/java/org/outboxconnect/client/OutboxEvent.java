@@ -15,7 +15,8 @@ import org.outboxconnect.client.internal.event.Uuid7;
 import org.outboxconnect.contract.internal.Envelope;
 
 /**
- * One event that a service announces. An event is immutable and thread-safe. Do not append the same event twice, because its ID is the primary key of the outbox.
+ * One event that a service announces. An event is immutable and thread-safe. Do not append the same
+ * event twice, because its ID is the primary key of the outbox.
  *
  * <p>The payload is JSON, exact bytes or a tombstone. A payload that is given as an object is
  * serialized before the event is created, so later changes to the object have no effect. Apart from
@@ -103,15 +104,17 @@ public final class OutboxEvent {
   }
 
   /**
-   * Returns an empty builder. You must set the aggregate type, the aggregate ID, the event type and the payload. The event's ID and headers are optional. Jackson serialises a payload
-   * that is given as an object.
+   * Returns an empty builder. You must set the aggregate type, the aggregate ID, the event type and
+   * the payload. The event's ID and headers are optional. Jackson serialises a payload that is
+   * given as an object.
    */
   public static Builder builder() {
     return new Builder(null, TopicPattern.DEFAULT);
   }
 
   /**
-   * Returns an empty builder with your own serializer. If the payload is given as an object, the builder uses that serializer instead of Jackson's default mapper.
+   * Returns an empty builder with your own serializer. If the payload is given as an object, the
+   * builder uses that serializer instead of Jackson's default mapper.
    *
    * @param serializer for example {@code MAPPER::writeValueAsString}
    */
@@ -129,13 +132,18 @@ public final class OutboxEvent {
     return aggregateType;
   }
 
-  /** The topic that was set with {@link Builder#topic}; empty if the aggregate type determines the topic. */
+  /**
+   * The topic that was set with {@link Builder#topic}; empty if the aggregate type determines the
+   * topic.
+   */
   public Optional<String> topic() {
     return Optional.ofNullable(topic);
   }
 
   /**
-   * Returns the partition, timestamp, key and headers of the Kafka record that {@link OutboxProducer} converted into this event. Returns null if the event does not come from that producer.
+   * Returns the partition, timestamp, key and headers of the Kafka record that {@link
+   * OutboxProducer} converted into this event. Returns null if the event does not come from that
+   * producer.
    */
   Envelope.@Nullable Original original() {
     return original;
@@ -184,12 +192,17 @@ public final class OutboxEvent {
     return payload;
   }
 
-  /** The event's own record headers, in the order in which they were added. The map is unmodifiable. */
+  /**
+   * The event's own record headers, in the order in which they were added. The map is unmodifiable.
+   */
   public Map<String, String> headers() {
     return headers;
   }
 
-  /** Returns a copy of this event that also has the given headers. If the event already has a header of the same name, that header keeps its value. */
+  /**
+   * Returns a copy of this event that also has the given headers. If the event already has a header
+   * of the same name, that header keeps its value.
+   */
   public OutboxEvent withDefaultHeaders(Map<String, String> defaults) {
     Map<String, String> all = new LinkedHashMap<>(headers);
     defaults.forEach(
@@ -232,7 +245,8 @@ public final class OutboxEvent {
     }
 
     /**
-     * Sets the event's ID. By default, each event gets a new UUID of version 7. That UUID is greater than all that this process has generated before, even if the clock steps back.
+     * Sets the event's ID. By default, each event gets a new UUID of version 7. That UUID is
+     * greater than all that this process has generated before, even if the clock steps back.
      */
     public Builder id(UUID id) {
       this.id = requireNonNull(id, "id");
@@ -249,7 +263,8 @@ public final class OutboxEvent {
     }
 
     /**
-     * Sends the event to this topic, instead of the topic that follows from its aggregate type. The relay's setting {@code explicit.topics} must list the topic.
+     * Sends the event to this topic, instead of the topic that follows from its aggregate type. The
+     * relay's setting {@code explicit.topics} must list the topic.
      */
     public Builder topic(String topic) {
       this.topic = requireNonNull(topic, "topic");
@@ -265,8 +280,8 @@ public final class OutboxEvent {
     }
 
     /**
-     * Sets the aggregate's ID, which is the record key. Events with the same aggregate ID are delivered in
-     * order.
+     * Sets the aggregate's ID, which is the record key. Events with the same aggregate ID are
+     * delivered in order.
      */
     public Builder aggregateId(String aggregateId) {
       this.aggregateId = given(aggregateId, "aggregateId");
@@ -290,13 +305,18 @@ public final class OutboxEvent {
     }
 
     /**
-     * Sets the payload to an object, which the builder's serializer turns into JSON during this call.
+     * Sets the payload to an object, which the builder's serializer turns into JSON during this
+     * call.
      *
-     * <p>If the builder has no serializer, Jackson 2 serialises the object. Jackson 3 is used instead if Jackson 2 is absent, or does not support a type in the object. A Jackson tree, such as a {@code JsonNode}, is always
-     * written by the Jackson version that it belongs to. Times and durations become ISO 8601
-     * strings. A number that is NaN or infinite has no JSON form and is refused by the writer.
+     * <p>If the builder has no serializer, Jackson 2 serialises the object. Jackson 3 is used
+     * instead if Jackson 2 is absent, or does not support a type in the object. A Jackson tree,
+     * such as a {@code JsonNode}, is always written by the Jackson version that it belongs to.
+     * Times and durations become ISO 8601 strings. A number that is NaN or infinite has no JSON
+     * form and is refused by the writer.
      *
-     * @param payload any object except a string or a byte array. Those are refused, because they would become one quoted JSON string. Pass JSON text to {@link #payloadJson}, and bytes to {@link #payloadBytes}
+     * @param payload any object except a string or a byte array. Those are refused, because they
+     *     would become one quoted JSON string. Pass JSON text to {@link #payloadJson}, and bytes to
+     *     {@link #payloadBytes}
      * @throws InvalidEventException if the object can't be serialised; the message names its type
      */
     public Builder payload(Object payload) {
@@ -314,7 +334,10 @@ public final class OutboxEvent {
       return this;
     }
 
-    /** Sets the record's value to a copy of these bytes, and sets the header {@code content-type} to the given type. */
+    /**
+     * Sets the record's value to a copy of these bytes, and sets the header {@code content-type} to
+     * the given type.
+     */
     public Builder payloadBytes(byte[] bytes, String contentType) {
       payload = Payloads.bytes(bytes, contentType);
       return this;
@@ -327,8 +350,8 @@ public final class OutboxEvent {
     }
 
     /**
-     * Sets the payload to a Jackson tree, such as a {@code JsonNode}, which is converted to JSON text during this call.
-     * Jackson writes the tree even if the builder has another serializer.
+     * Sets the payload to a Jackson tree, such as a {@code JsonNode}, which is converted to JSON
+     * text during this call. Jackson writes the tree even if the builder has another serializer.
      *
      * @throws InvalidEventException if the tree can't be written
      */

@@ -6,8 +6,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The base class of the exceptions that {@link OutboxWriter} and {@link Inbox} throw. The message
  * says what was wrong, what was expected, in which state the transaction is and what to do. Neither
- * the message nor a cause holds payload or header values. The message can, however, contain the names of the payload's JSON members. It omits the fields DETAIL and CONTEXT of the server's error, because they quote the row. A server error
- * that no subclass of this class describes is thrown as a {@link java.sql.SQLException}.
+ * the message nor a cause holds payload or header values. The message can, however, contain the
+ * names of the payload's JSON members. It omits the fields DETAIL and CONTEXT of the server's
+ * error, because they quote the row. A server error that no subclass of this class describes is
+ * thrown as a {@link java.sql.SQLException}.
  */
 public class OutboxException extends RuntimeException {
 
@@ -26,7 +28,9 @@ public class OutboxException extends RuntimeException {
   }
 
   /**
-   * Returns the index of the refused event in the list given to {@link OutboxWriter#appendAll}. For {@link OutboxWriter#append}, the index is 0. The result is empty if the error does not concern a single event.
+   * Returns the index of the refused event in the list given to {@link OutboxWriter#appendAll}. For
+   * {@link OutboxWriter#append}, the index is 0. The result is empty if the error does not concern
+   * a single event.
    */
   public OptionalInt eventIndex() {
     return eventIndex == NO_EVENT ? OptionalInt.empty() : OptionalInt.of(eventIndex);

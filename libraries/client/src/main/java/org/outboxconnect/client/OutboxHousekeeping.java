@@ -13,7 +13,8 @@ import org.outboxconnect.client.internal.jdbc.TableName;
  *
  * <p>The data source's login must be a member of the outbox's housekeeper role, whose name {@code
  * SELECT outbox_role('housekeeper')} returns. For a partitioned outbox it also needs the outbox's
- * owner role. Rows are processed in batches, and each batch commits separately. This class is immutable, and several threads or processes may run the housekeeping at once.
+ * owner role. Rows are processed in batches, and each batch commits separately. This class is
+ * immutable, and several threads or processes may run the housekeeping at once.
  */
 public final class OutboxHousekeeping {
 
@@ -36,7 +37,10 @@ public final class OutboxHousekeeping {
         requireNonNull(dataSource, "dataSource"), TableName.parse("outbox"), Duration.ofDays(7));
   }
 
-  /** Returns a copy of this object for another outbox table. The name has the same syntax as in {@link OutboxWriter.Builder#table}. */
+  /**
+   * Returns a copy of this object for another outbox table. The name has the same syntax as in
+   * {@link OutboxWriter.Builder#table}.
+   */
   public OutboxHousekeeping table(String name) {
     return new OutboxHousekeeping(
         dataSource, TableName.parse(requireNonNull(name, "name")), retention);
@@ -52,8 +56,9 @@ public final class OutboxHousekeeping {
   }
 
   /**
-   * Sets {@code published_at} of the retained rows that a CDC relay has delivered. Marking a row takes two calls of this method. One call notes which rows exist, and a later call marks them once the relay has delivered
-   * them. So call this method about once a minute.
+   * Sets {@code published_at} of the retained rows that a CDC relay has delivered. Marking a row
+   * takes two calls of this method. One call notes which rows exist, and a later call marks them
+   * once the relay has delivered them. So call this method about once a minute.
    *
    * @return the number of rows marked
    */
@@ -62,7 +67,9 @@ public final class OutboxHousekeeping {
   }
 
   /**
-   * Deletes the events that were published longer ago than the retention. For a partitioned outbox, this method drops the expired partitions instead of deleting rows. It also creates the partitions of the next seven days.
+   * Deletes the events that were published longer ago than the retention. For a partitioned outbox,
+   * this method drops the expired partitions instead of deleting rows. It also creates the
+   * partitions of the next seven days.
    *
    * @return the number of rows deleted, not counting those of dropped partitions
    */

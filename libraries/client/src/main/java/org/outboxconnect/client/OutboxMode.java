@@ -2,14 +2,17 @@ package org.outboxconnect.client;
 
 /**
  * How {@link OutboxWriter} writes an event. In each mode the event is published if, and only if,
- * the caller's transaction commits, and a call is one round trip. The remarks below about slots and housekeeping apply only to the full installation, not to a writer that is built with {@link OutboxWriter.Builder#oneTable}.
+ * the caller's transaction commits, and a call is one round trip. The remarks below about slots and
+ * housekeeping apply only to the full installation, not to a writer that is built with {@link
+ * OutboxWriter.Builder#oneTable}.
  */
 public enum OutboxMode {
 
   /**
    * The row is inserted and deleted in one call: the relay reads the insert from the WAL, and the
    * table stays empty. While the outbox has no usable replication slot the row is kept, so that
-   * nothing is lost. The row is also kept if the relay polls the table. Past events cannot be published again in this mode, because their rows are gone.
+   * nothing is lost. The row is also kept if the relay polls the table. Past events cannot be
+   * published again in this mode, because their rows are gone.
    */
   TRANSIENT("_write"),
 
@@ -21,9 +24,10 @@ public enum OutboxMode {
 
   /**
    * The event is a logical decoding message in the WAL instead of a row. This is the cheapest
-   * write, and leaves no dead rows for vacuum. The event is written as a row instead if the outbox has no usable replication slot, or if its relay does not read logical decoding messages. Use this mode only if every role of
-   * the database is trusted, because any role can write such messages. Duplicate IDs are not
-   * detected.
+   * write, and leaves no dead rows for vacuum. The event is written as a row instead if the outbox
+   * has no usable replication slot, or if its relay does not read logical decoding messages. Use
+   * this mode only if every role of the database is trusted, because any role can write such
+   * messages. Duplicate IDs are not detected.
    */
   WAL_MESSAGE("_emit");
 
@@ -33,7 +37,10 @@ public enum OutboxMode {
     this.functionSuffix = functionSuffix;
   }
 
-  /** Returns the suffix that turns the table's name into the name of this mode's write function, as in {@code outbox_write}. */
+  /**
+   * Returns the suffix that turns the table's name into the name of this mode's write function, as
+   * in {@code outbox_write}.
+   */
   String functionSuffix() {
     return functionSuffix;
   }

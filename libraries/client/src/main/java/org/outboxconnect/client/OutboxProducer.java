@@ -28,14 +28,20 @@ import org.outboxconnect.client.internal.ProducerPlugins;
 import org.outboxconnect.client.internal.tracing.AgentSend;
 
 /**
- * A Kafka producer that writes to the outbox, in the caller's transaction. A record reaches Kafka if and only if that transaction commits. Consumers get the same record that {@code KafkaProducer} would have sent, with a new {@code eventId} as its last header. The relay's setting {@code explicit.topics} must list the record's topic.
+ * A Kafka producer that writes to the outbox, in the caller's transaction. A record reaches Kafka
+ * if and only if that transaction commits. Consumers get the same record that {@code KafkaProducer}
+ * would have sent, with a new {@code eventId} as its last header. The relay's setting {@code
+ * explicit.topics} must list the record's topic.
  *
  * <p>It is thread-safe, buffers nothing, and never connects to Kafka. It needs {@code
  * kafka-clients} 3.9 or later.
  */
 public final class OutboxProducer<K, V> implements Producer<K, V> {
   /**
-   * The setting that decides what happens if a record already has a header {@code eventId}. If the setting is true, the header is kept, which needs a relay of release 0.6.0 or later. If it is false, the header is replaced with a new ID. If it is not set, the header is replaced and a warning is logged.
+   * The setting that decides what happens if a record already has a header {@code eventId}. If the
+   * setting is true, the header is kept, which needs a relay of release 0.6.0 or later. If it is
+   * false, the header is replaced with a new ID. If it is not set, the header is replaced and a
+   * warning is logged.
    */
   public static final String KEEP_EVENT_ID_CONFIG = "outbox.keep.event.id";
 
@@ -45,9 +51,11 @@ public final class OutboxProducer<K, V> implements Producer<K, V> {
   private final AtomicBoolean isClosed = new AtomicBoolean();
 
   /**
-   * Creates a producer with the serializers and interceptors that a Kafka producer's settings name. The settings that concern the brokers are ignored.
+   * Creates a producer with the serializers and interceptors that a Kafka producer's settings name.
+   * The settings that concern the brokers are ignored.
    *
-   * @throws IllegalArgumentException if the settings ask for Kafka transactions or custom partitioning
+   * @throws IllegalArgumentException if the settings ask for Kafka transactions or custom
+   *     partitioning
    */
   public OutboxProducer(Map<String, ?> settings, CurrentTransaction transaction) {
     this(settings, null, null, transaction);
@@ -73,10 +81,12 @@ public final class OutboxProducer<K, V> implements Producer<K, V> {
   }
 
   /**
-   * Writes the record, and completes the future and the callback before it returns. In the resulting metadata, the offset is -1. The partition is also -1, unless the record names a partition. Success does not mean that the
-   * transaction will commit.
+   * Writes the record, and completes the future and the callback before it returns. In the
+   * resulting metadata, the offset is -1. The partition is also -1, unless the record names a
+   * partition. Success does not mean that the transaction will commit.
    *
-   * <p>As with Kafka's producer, this method throws a serializer's exception, but reports a failed write through the future and the callback. After either failure, the transaction cannot commit.
+   * <p>As with Kafka's producer, this method throws a serializer's exception, but reports a failed
+   * write through the future and the callback. After either failure, the transaction cannot commit.
    */
   @Override
   public Future<RecordMetadata> send(ProducerRecord<K, V> given, @Nullable Callback callback) {

@@ -23,24 +23,32 @@ import org.outboxconnect.contract.internal.ExplicitTopics;
  * it commits. {@link OutboxMode} says how they are written; the default is {@link
  * OutboxMode#TRANSIENT}.
  *
- * <p>A writer is immutable and thread-safe, but a {@link Connection} is not. The writer uses a connection only on the calling thread, and never keeps, commits or closes it.
+ * <p>A writer is immutable and thread-safe, but a {@link Connection} is not. The writer uses a
+ * connection only on the calling thread, and never keeps, commits or closes it.
  *
- * <p>On PostgreSQL, the writer calls the write functions of a full installation. For a database that has
- * only an outbox table, use {@link Builder#oneTable}.
+ * <p>On PostgreSQL, the writer calls the write functions of a full installation. For a database
+ * that has only an outbox table, use {@link Builder#oneTable}.
  *
- * <p>From the connection, the writer also recognizes MySQL, MariaDB and the other databases that have an {@link org.outboxconnect.sql.SqlDialect}. In those databases, each event stays a row until it is cleaned up, and <b>a failed insert rolls the transaction back</b>. The writer does that itself, because the database would undo only the failed statement. Do not continue after a failed insert or a deadlock: the next statement
- * begins a new transaction.
+ * <p>From the connection, the writer also recognizes MySQL, MariaDB and the other databases that
+ * have an {@link org.outboxconnect.sql.SqlDialect}. In those databases, each event stays a row
+ * until it is cleaned up, and <b>a failed insert rolls the transaction back</b>. The writer does
+ * that itself, because the database would undo only the failed statement. Do not continue after a
+ * failed insert or a deadlock: the next statement begins a new transaction.
  *
  * <p>Delivery is at least once: consumers must expect duplicates and detect them by {@link
  * OutboxEvent#id()}, for example with {@link Inbox}.
  *
  * <p>A writer uses one statement for single events and one for lists, which pgjdbc prepares on the
- * server from their fifth use. The driver sends {@code BEGIN} and savepoints in the same packet as the statement.
- * Other drivers work too, but report less about an error.
+ * server from their fifth use. The driver sends {@code BEGIN} and savepoints in the same packet as
+ * the statement. Other drivers work too, but report less about an error.
  *
- * <p>Append events before the commit. A callback that runs after the commit has no transaction to join, so an event that it appends is either lost or committed separately.
+ * <p>Append events before the commit. A callback that runs after the commit has no transaction to
+ * join, so an event that it appends is either lost or committed separately.
  *
- * <p>If a span of OpenTelemetry's API or Java agent is current on the calling thread, the writer adds its trace context to each event. The context consists of the headers {@code traceparent}, {@code tracestate} and {@code baggage}. An event that already has one of these headers is left unchanged. See {@link Builder#traceContext}.
+ * <p>If a span of OpenTelemetry's API or Java agent is current on the calling thread, the writer
+ * adds its trace context to each event. The context consists of the headers {@code traceparent},
+ * {@code tracestate} and {@code baggage}. An event that already has one of these headers is left
+ * unchanged. See {@link Builder#traceContext}.
  */
 public final class OutboxWriter {
 
@@ -86,7 +94,9 @@ public final class OutboxWriter {
 
   /**
    * Returns a copy of this writer that, for some aggregates, skips the PostgreSQL advisory lock
-   * that {@link Builder#lockAggregates} takes. Use the copy in an inner transaction that runs while an outer transaction of the same caller holds those locks. If the inner transaction tried to take them, it would wait forever.
+   * that {@link Builder#lockAggregates} takes. Use the copy in an inner transaction that runs while
+   * an outer transaction of the same caller holds those locks. If the inner transaction tried to
+   * take them, it would wait forever.
    *
    * @param isHeld whether the caller holds the lock of the aggregate with this type and ID
    */
@@ -94,7 +104,10 @@ public final class OutboxWriter {
     return new OutboxWriter(this, statements.withoutLocks(requireNonNull(isHeld, "isHeld")));
   }
 
-  /** Returns a builder whose defaults are the mode {@link OutboxMode#TRANSIENT} and the table {@code outbox} on the search path. */
+  /**
+   * Returns a builder whose defaults are the mode {@link OutboxMode#TRANSIENT} and the table {@code
+   * outbox} on the search path.
+   */
   public static Builder builder() {
     return new Builder();
   }
@@ -115,16 +128,20 @@ public final class OutboxWriter {
   }
 
   /**
-   * Appends events in the order of the list, all in one round trip. If a transaction makes several calls, the events of an earlier call come before those of a later call.
+   * Appends events in the order of the list, all in one round trip. If a transaction makes several
+   * calls, the events of an earlier call come before those of a later call.
    *
    * @param connection open connection with auto-commit off
-   * @param events the events to append, in which no ID may occur twice. Nothing happens if the list is empty
+   * @param events the events to append, in which no ID may occur twice. Nothing happens if the list
+   *     is empty
    * @throws UnusableConnectionException if the connection is closed, read-only, in auto-commit mode
    *     or streaming a MySQL result; nothing has been sent
    * @throws InvalidEventException if one of the events can't be delivered; its index is in {@link
    *     OutboxException#eventIndex()}, nothing has been sent, and the transaction can still be used
-   * @throws PayloadStoreException if the upload of a large payload fails; nothing has been sent to the database
-   * @throws UnsupportedPayloadException if the outbox does not accept an event's binary payload, a tombstone, or the topic that an event names; the caller must roll back
+   * @throws PayloadStoreException if the upload of a large payload fails; nothing has been sent to
+   *     the database
+   * @throws UnsupportedPayloadException if the outbox does not accept an event's binary payload, a
+   *     tombstone, or the topic that an event names; the caller must roll back
    * @throws AbortedTransactionException if an earlier statement of the transaction failed; the
    *     caller must roll back
    * @throws MissingSchemaException if the migrations have not been run; the caller must roll back
@@ -135,7 +152,8 @@ public final class OutboxWriter {
    * @throws OutboxException if a trigger or rule changes the outbox's rows; the caller must roll
    *     back
    * @throws SQLException if the server refuses for another reason, or can't be reached; the caller
-   *     must roll back. The exception has the server's SQLSTATE, and its message contains no values from the events
+   *     must roll back. The exception has the server's SQLSTATE, and its message contains no values
+   *     from the events
    */
   public void appendAll(Connection connection, List<OutboxEvent> events) throws SQLException {
     requireNonNull(connection, "connection");
@@ -161,7 +179,9 @@ public final class OutboxWriter {
    * commit()} returns normally, so nothing is stored and no error is reported. If you catch and
    * ignore SQL errors, you need this check. The writer's own calls perform it too.
    *
-   * <p>With pgjdbc, the check needs no round trip, even behind the common connection pools. With another driver, it takes one round trip. On databases other than PostgreSQL, it checks only that the connection is open and has auto-commit off.
+   * <p>With pgjdbc, the check needs no round trip, even behind the common connection pools. With
+   * another driver, it takes one round trip. On databases other than PostgreSQL, it checks only
+   * that the connection is open and has auto-commit off.
    *
    * @param connection open connection with auto-commit off
    * @throws AbortedTransactionException if the transaction can only be rolled back
@@ -257,7 +277,8 @@ public final class OutboxWriter {
     }
 
     /**
-     * Locks the aggregate of each event until the transaction ends, so that the polling relay publishes each aggregate's events in commit order. Off by default; CDC does not need it.
+     * Locks the aggregate of each event until the transaction ends, so that the polling relay
+     * publishes each aggregate's events in commit order. Off by default; CDC does not need it.
      *
      * <p>It costs one more round trip, and an advisory lock per aggregate. PostgreSQL's defaults
      * allow 6,400 locks in all. Transactions that lock aggregates or rows in different orders can
@@ -274,10 +295,12 @@ public final class OutboxWriter {
      * DELETE}, or only the {@code INSERT} in mode {@link OutboxMode#RETAINED}. With pgjdbc, that is
      * one round trip. The role needs {@code INSERT}, {@code DELETE} and {@code SELECT (id)}.
      *
-     * <p>This setup has Debezium's guarantees and no more: <b>an event is lost unless a usable replication slot exists from its write until its delivery</b>. Binary payloads, tombstones and events that name their own topic are refused with {@link InvalidEventException}, and {@link #build} refuses {@link
-     * OutboxMode#WAL_MESSAGE}. A write to a full installation's own table fails. A write to an
-     * adopted table is accepted; that is a table of yours whose inserts a trigger forwards to a
-     * full installation.
+     * <p>This setup has Debezium's guarantees and no more: <b>an event is lost unless a usable
+     * replication slot exists from its write until its delivery</b>. Binary payloads, tombstones
+     * and events that name their own topic are refused with {@link InvalidEventException}, and
+     * {@link #build} refuses {@link OutboxMode#WAL_MESSAGE}. A write to a full installation's own
+     * table fails. A write to an adopted table is accepted; that is a table of yours whose inserts
+     * a trigger forwards to a full installation.
      */
     public Builder oneTable() {
       isOneTable = true;
@@ -304,8 +327,11 @@ public final class OutboxWriter {
     }
 
     /**
-     * Limits the payload size. For JSON, the limit applies to the UTF-8 bytes of PostgreSQL's jsonb text output, because that text is sent to Kafka. It can be longer than the original, since PostgreSQL expands exponents and adds spaces. For a binary payload, the limit applies to its length in bytes. The default is 900,000, which leaves room for key and headers below
-     * Kafka's default limit of 1 MiB per record. The table has a limit of its own.
+     * Limits the payload size. For JSON, the limit applies to the UTF-8 bytes of PostgreSQL's jsonb
+     * text output, because that text is sent to Kafka. It can be longer than the original, since
+     * PostgreSQL expands exponents and adds spaces. For a binary payload, the limit applies to its
+     * length in bytes. The default is 900,000, which leaves room for key and headers below Kafka's
+     * default limit of 1 MiB per record. The table has a limit of its own.
      *
      * @param bytes at least 1
      */
@@ -332,7 +358,8 @@ public final class OutboxWriter {
      * the payload store in the consumers first, because they need it to fetch these payloads. A
      * rollback does not delete what was uploaded.
      *
-     * @param thresholdBytes a payload is uploaded if it is larger than this size, or larger than {@link #maxPayloadBytes}
+     * @param thresholdBytes a payload is uploaded if it is larger than this size, or larger than
+     *     {@link #maxPayloadBytes}
      * @param maxBytes larger payloads are rejected
      */
     public Builder payloadStore(PayloadStore store, int thresholdBytes, int maxBytes) {
@@ -342,9 +369,13 @@ public final class OutboxWriter {
 
     /**
      * Sets the relay's topic pattern, if it differs from the default, {@code
-     * ${aggregate_type}.events}. The writer uses the pattern to check the length of an aggregate type. Kafka allows 249 characters for the resulting topic name, and the outbox table allows 242 for the type. The pattern also determines the topic name that a {@link BinarySerializer} is given.
+     * ${aggregate_type}.events}. The writer uses the pattern to check the length of an aggregate
+     * type. Kafka allows 249 characters for the resulting topic name, and the outbox table allows
+     * 242 for the type. The pattern also determines the topic name that a {@link BinarySerializer}
+     * is given.
      *
-     * @param pattern a topic name that contains the placeholder {@code ${aggregate_type}} wherever the aggregate type belongs
+     * @param pattern a topic name that contains the placeholder {@code ${aggregate_type}} wherever
+     *     the aggregate type belongs
      * @throws IllegalArgumentException if it is not such a pattern
      */
     public Builder topicPattern(String pattern) {

@@ -23,7 +23,10 @@ final class Payloads {
 
   private Payloads() {}
 
-  /** Rejects a null payload. If null were treated as a tombstone, a bug in the application could delete a key from a compacted topic. */
+  /**
+   * Rejects a null payload. If null were treated as a tombstone, a bug in the application could
+   * delete a key from a compacted topic.
+   */
   static <T> T required(@Nullable T payload) {
     return requireNonNull(
         payload,
@@ -87,7 +90,8 @@ final class Payloads {
   }
 
   /**
-   * Serializes the object to JSON text. The writer checks later that the text is exactly one JSON value.
+   * Serializes the object to JSON text. The writer checks later that the text is exactly one JSON
+   * value.
    *
    * @param serializer the serializer to use, or null to use Jackson
    * @throws InvalidEventException if the object cannot be serialized

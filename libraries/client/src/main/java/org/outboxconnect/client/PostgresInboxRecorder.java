@@ -29,7 +29,12 @@ final class PostgresInboxRecorder implements InboxRecorder {
   private static final InboxChecks.Sql SQL =
       InboxChecks.Sql.of(INSERT + ON_CONFLICT + " RETURNING %s, " + PostgresBackend.DURABLE_COMMIT);
 
-  // Records a list of IDs with the SQL function inbox_record, which returns the duplicates. As migration V5 defines it, that function first tries an insert without ON CONFLICT, so it would not notice that the table lacks its primary key. The CTE needs_key detects that defect: it inserts no rows, but its ON CONFLICT clause fails without the key. The function's first insert costs one subtransaction per call. If that insert meets a duplicate, it also leaves dead rows for the IDs that sort before the duplicate.
+  // Records a list of IDs with the SQL function inbox_record, which returns the duplicates. As
+  // migration V5 defines it, that function first tries an insert without ON CONFLICT, so it would
+  // not notice that the table lacks its primary key. The CTE needs_key detects that defect: it
+  // inserts no rows, but its ON CONFLICT clause fails without the key. The function's first insert
+  // costs one subtransaction per call. If that insert meets a duplicate, it also leaves dead rows
+  // for the IDs that sort before the duplicate.
   private static final InboxChecks.Sql LIST_SQL =
       InboxChecks.Sql.of(
           """
@@ -68,14 +73,21 @@ final class PostgresInboxRecorder implements InboxRecorder {
   }
 
   /**
-   * Makes the transaction write WAL, so that its commit waits for a flush. This is needed after a duplicate, because the message's existing inbox row may be visible although it is not yet flushed or replicated. A commit waits for the flush and the replication only if its own transaction has written WAL. This method therefore inserts a dummy row and rolls the insert back, which writes WAL and needs no further privilege. {@link #insertAll} does not need this method. It calls the SQL function {@code inbox_record}, whose first insert fails on a duplicate, and that failed insert has the same effect.
+   * Makes the transaction write WAL, so that its commit waits for a flush. This is needed after a
+   * duplicate, because the message's existing inbox row may be visible although it is not yet
+   * flushed or replicated. A commit waits for the flush and the replication only if its own
+   * transaction has written WAL. This method therefore inserts a dummy row and rolls the insert
+   * back, which writes WAL and needs no further privilege. {@link #insertAll} does not need this
+   * method. It calls the SQL function {@code inbox_record}, whose first insert fails on a
+   * duplicate, and that failed insert has the same effect.
    */
   private void forceFlushAtCommit(Connection connection, UUID messageId) throws SQLException {
     long random = ThreadLocalRandom.current().nextLong();
     ManagedSavepoint savepoint = ManagedSavepoint.set(connection);
     try (PreparedStatement statement = schema.prepare(connection, INSERT)) {
       statement.setString(1, consumer);
-      // The dummy row's ID starts with the high bits of the message's ID. If the inbox table is partitioned, the dummy row then goes to the same table partition as the message.
+      // The dummy row's ID starts with the high bits of the message's ID. If the inbox table is
+      // partitioned, the dummy row then goes to the same table partition as the message.
       statement.setObject(2, new UUID(messageId.getMostSignificantBits(), random));
       statement.executeUpdate();
     }
@@ -90,7 +102,8 @@ final class PostgresInboxRecorder implements InboxRecorder {
     if (ids.isEmpty()) {
       return List.of();
     }
-    // Use a set that keeps the order of the IDs. The function inbox_record sorts them, which is cheaper because they are mostly sorted already.
+    // Use a set that keeps the order of the IDs. The function inbox_record sorts them, which is
+    // cheaper because they are mostly sorted already.
     Set<UUID> fresh = new LinkedHashSet<>(ids);
     try (PreparedStatement statement = schema.prepare(connection, checks.choose(LIST_SQL))) {
       statement.setString(1, consumer);

@@ -18,7 +18,8 @@ sealed interface PostgresWrites permits FunctionWrites, OneTableWrites {
    * Returns the exception to throw for a failed write.
    *
    * @param what describes the failed call in the error message, for example "append 3 events"
-   * @throws SQLException with the SQLSTATE of the failure, if there is nothing to add to the server's error; see {@link ServerRefusal#explain(SQLException, Call)}
+   * @throws SQLException with the SQLSTATE of the failure, if there is nothing to add to the
+   *     server's error; see {@link ServerRefusal#explain(SQLException, Call)}
    */
   OutboxException explain(SQLException failure, EventColumns columns, String what)
       throws SQLException;

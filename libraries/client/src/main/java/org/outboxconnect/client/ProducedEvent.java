@@ -13,7 +13,10 @@ import org.outboxconnect.client.internal.event.HeadersJson;
 import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.contract.internal.HeaderNames;
 
-/** Converts a serialized Kafka record into an outbox event. The event's aggregate type is derived from the record's topic, and its aggregate ID from the record's key. */
+/**
+ * Converts a serialized Kafka record into an outbox event. The event's aggregate type is derived
+ * from the record's topic, and its aggregate ID from the record's key.
+ */
 final class ProducedEvent {
   private static final String EVENT_TYPE = "KafkaRecord";
 
@@ -51,7 +54,11 @@ final class ProducedEvent {
   }
 
   /**
-   * Returns the headers as a JSON array. The array omits the headers that hold an event ID, and those that identify a replay. In a replay, an operator has past events published again. A record can have such headers because the application has copied them from a record that it consumed. If they were kept, consumers would skip the new record as a duplicate of the consumed record.
+   * Returns the headers as a JSON array. The array omits the headers that hold an event ID, and
+   * those that identify a replay. In a replay, an operator has past events published again. A
+   * record can have such headers because the application has copied them from a record that it
+   * consumed. If they were kept, consumers would skip the new record as a duplicate of the consumed
+   * record.
    */
   private static String toJson(Headers headers, boolean keepsId) {
     Header formerId = keepsId ? null : headers.lastHeader(HeaderNames.EVENT_ID);

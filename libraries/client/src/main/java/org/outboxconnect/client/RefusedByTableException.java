@@ -4,9 +4,9 @@ import java.sql.SQLException;
 import java.util.Optional;
 
 /**
- * Thrown when a constraint of the table rejects a row. The constraint enforces a rule or limit that the client does not check before it writes. The
- * transaction is aborted; the caller must roll back. The cause has the SQLSTATE, but no values of
- * the row.
+ * Thrown when a constraint of the table rejects a row. The constraint enforces a rule or limit that
+ * the client does not check before it writes. The transaction is aborted; the caller must roll
+ * back. The cause has the SQLSTATE, but no values of the row.
  *
  * <p>{@link #eventIndex()} identifies the event, if the server reported it.
  */
@@ -23,7 +23,9 @@ public final class RefusedByTableException extends OutboxException {
   }
 
   /**
-   * Returns the name of the violated constraint, such as {@code outbox_payload_size}. For a column that must not be null, the result is {@code <column> NOT NULL}. The result is empty if the JDBC driver is not pgjdbc, or if the driver is not visible to this library's class loader.
+   * Returns the name of the violated constraint, such as {@code outbox_payload_size}. For a column
+   * that must not be null, the result is {@code <column> NOT NULL}. The result is empty if the JDBC
+   * driver is not pgjdbc, or if the driver is not visible to this library's class loader.
    */
   public Optional<String> constraint() {
     return constraint.isEmpty() ? Optional.empty() : Optional.of(constraint);

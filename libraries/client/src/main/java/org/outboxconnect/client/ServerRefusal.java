@@ -35,7 +35,8 @@ final class ServerRefusal {
   /**
    * Returns the exception that the caller should throw instead of the driver's exception.
    *
-   * @throws SQLException if there is nothing to add to the server's error. This exception keeps the server's SQLSTATE, so that callers can recognize retryable failures
+   * @throws SQLException if there is nothing to add to the server's error. This exception keeps the
+   *     server's SQLSTATE, so that callers can recognize retryable failures
    */
   static OutboxException explain(SQLException e, Call call) throws SQLException {
     ServerRefusal refusal = new ServerRefusal(e, call);
@@ -52,9 +53,12 @@ final class ServerRefusal {
   }
 
   /**
-   * Returns the exception to throw for a failed write. Unlike the other overload, this method also explains why the outbox has refused a binary payload, a tombstone or an explicit topic. An explicit topic is a topic that the event names itself.
+   * Returns the exception to throw for a failed write. Unlike the other overload, this method also
+   * explains why the outbox has refused a binary payload, a tombstone or an explicit topic. An
+   * explicit topic is a topic that the event names itself.
    *
-   * @param firstBinary the index of the first binary event or tombstone; {@link #NO_EVENT} if the write has neither
+   * @param firstBinary the index of the first binary event or tombstone; {@link #NO_EVENT} if the
+   *     write has neither
    * @param topics the explicit topic of each event; an element is null if its event names no topic
    */
   static OutboxException explain(
@@ -71,7 +75,9 @@ final class ServerRefusal {
         return refusal.unsupportedTopic(i, topic, isUnsupported);
       }
     }
-    // Check the error's text as well as its SQLSTATE, because 0A000 has other causes too. The text does not depend on the server's language, because the outbox's own SQL functions raise this message.
+    // Check the error's text as well as its SQLSTATE, because 0A000 has other causes too. The text
+    // does not depend on the server's language, because the outbox's own SQL functions raise this
+    // message.
     if (firstBinary != NO_EVENT && refusal.is("0A000", "does not accept binary payloads")) {
       return refusal.unsupportedPayload(
           firstBinary,
@@ -99,7 +105,10 @@ final class ServerRefusal {
     return state.equals(sqlState) && serverMessage().contains(text);
   }
 
-  /** Returns the server's message. The message can quote values of the row if the SQLSTATE is in class 22 (data exception) or 23 (constraint violation). */
+  /**
+   * Returns the server's message. The message can quote values of the row if the SQLSTATE is in
+   * class 22 (data exception) or 23 (constraint violation).
+   */
   String serverMessage() {
     return String.valueOf(server.map(ServerError::message).orElse(original.getMessage()));
   }
@@ -109,7 +118,9 @@ final class ServerRefusal {
     return server.filter(ServerError::isInFunction).isPresent();
   }
 
-  /** Formats the message of an exception from the failed call, the problem, the SQLSTATE and a hint. */
+  /**
+   * Formats the message of an exception from the failed call, the problem, the SQLSTATE and a hint.
+   */
   String message(String problem, String hint) {
     return "Cannot %s: %s (SQLSTATE %s). %s [Hint: %s]"
         .formatted(call.what(), problem, state, ROLL_BACK, hint);
@@ -188,8 +199,8 @@ final class ServerRefusal {
   }
 
   /**
-   * Whether the table is partitioned and has no partition for the row. The server reports that as a check violation that names no
-   * constraint.
+   * Whether the table is partitioned and has no partition for the row. The server reports that as a
+   * check violation that names no constraint.
    */
   private boolean hasNoPartition() {
     return state.equals("23514")
@@ -239,7 +250,9 @@ final class ServerRefusal {
   }
 
   /**
-   * Returns the server's error without its detail and context, which can quote values of the row. An error that arose in the driver, such as a broken connection, is returned unchanged, because it quotes no values.
+   * Returns the server's error without its detail and context, which can quote values of the row.
+   * An error that arose in the driver, such as a broken connection, is returned unchanged, because
+   * it quotes no values.
    */
   SQLException bare() {
     boolean quotesValues = state.startsWith("22") || state.startsWith("23");

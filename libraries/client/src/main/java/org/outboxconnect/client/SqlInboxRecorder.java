@@ -27,7 +27,8 @@ final class SqlInboxRecorder implements InboxRecorder {
   }
 
   /**
-   * Records the messages. Any failure rolls the transaction back, because some of the messages may have been recorded before the failure.
+   * Records the messages. Any failure rolls the transaction back, because some of the messages may
+   * have been recorded before the failure.
    */
   @Override
   public List<InboxOutcome> insertAll(Connection connection, List<UUID> ids, String what)
@@ -57,7 +58,11 @@ final class SqlInboxRecorder implements InboxRecorder {
   }
 
   /**
-   * Inserts a single row, and returns whether it was new. A multi-row insert is deliberately not used. With it, MySQL's InnoDB would have to undo inserted rows, either because a later row of the statement is a duplicate or because of a rollback to a savepoint. An undone insert keeps a gap lock on the index until the consumer's transaction commits, and other consumers would wait for that lock.
+   * Inserts a single row, and returns whether it was new. A multi-row insert is deliberately not
+   * used. With it, MySQL's InnoDB would have to undo inserted rows, either because a later row of
+   * the statement is a duplicate or because of a rollback to a savepoint. An undone insert keeps a
+   * gap lock on the index until the consumer's transaction commits, and other consumers would wait
+   * for that lock.
    */
   private static boolean insert(Sql sql, Table inbox, String name, UUID id) throws SQLException {
     return sql.insertIfAbsent(

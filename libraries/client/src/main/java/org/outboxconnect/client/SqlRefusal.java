@@ -7,7 +7,9 @@ import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.sql.internal.Sql;
 
 /**
- * Ends a transaction in which a call has failed on a database other than PostgreSQL. Such a database undoes only the failed statement. If the transaction stayed open, a caller that catches the exception could commit its own changes without the event.
+ * Ends a transaction in which a call has failed on a database other than PostgreSQL. Such a
+ * database undoes only the failed statement. If the transaction stayed open, a caller that catches
+ * the exception could commit its own changes without the event.
  */
 final class SqlRefusal {
 
@@ -16,7 +18,9 @@ final class SqlRefusal {
   /**
    * Rolls back, and returns a sentence for the error message that says what has happened to the
    * transaction. This also works on the {@link HandlerConnection} of an inbox handler, which
-   * normally rejects a rollback. If the rollback is refused, as in a JTA transaction, this method aborts the connection, so that a later commit fails. It aborts the driver's underlying connection, because a pool's wrapper may ignore {@code abort}.
+   * normally rejects a rollback. If the rollback is refused, as in a JTA transaction, this method
+   * aborts the connection, so that a later commit fails. It aborts the driver's underlying
+   * connection, because a pool's wrapper may ignore {@code abort}.
    */
   static String rollBack(Connection connection) {
     Connection unguarded = HandlerConnection.unguarded(connection);
@@ -57,9 +61,11 @@ final class SqlRefusal {
   }
 
   /**
-   * Rolls back, and returns the exception to throw in place of {@code e}, which a statement run through {@link Sql} has thrown. The returned exception has the same SQLSTATE.
+   * Rolls back, and returns the exception to throw in place of {@code e}, which a statement run
+   * through {@link Sql} has thrown. The returned exception has the same SQLSTATE.
    *
-   * @throws OutboxException if the failure has a specific exception, such as {@link MissingSchemaException} for a missing table
+   * @throws OutboxException if the failure has a specific exception, such as {@link
+   *     MissingSchemaException} for a missing table
    */
   static SQLException explain(Connection connection, SQLException e, String what) {
     // Do not roll back if MySQL's driver refused the statement because the connection is still

@@ -31,7 +31,10 @@ final class SqlWrites {
     this.unsupported = unsupported(mode, locksAggregates, isOneTable);
   }
 
-  /** Returns an error message if one of the writer's settings works only on PostgreSQL. Returns null if all settings are supported. */
+  /**
+   * Returns an error message if one of the writer's settings works only on PostgreSQL. Returns null
+   * if all settings are supported.
+   */
   private static @Nullable String unsupported(
       OutboxMode mode, boolean locksAggregates, boolean isOneTable) {
     if (mode == OutboxMode.WAL_MESSAGE) {

@@ -16,7 +16,10 @@ import org.outboxconnect.client.internal.jdbc.TextArrays;
  */
 final class WriteStatements {
 
-  /** The statement that takes an advisory lock on each aggregate. It takes the locks in the order of their numeric keys, so that two calls cannot deadlock each other. */
+  /**
+   * The statement that takes an advisory lock on each aggregate. It takes the locks in the order of
+   * their numeric keys, so that two calls cannot deadlock each other.
+   */
   private static final String LOCK =
       "SELECT pg_catalog.count(pg_catalog.pg_advisory_xact_lock(key)) FROM (SELECT DISTINCT"
           + " pg_catalog.hashtextextended('outbox ' || type || ' ' || id, 0) AS key"

@@ -33,7 +33,10 @@ public final class OutboxRelay implements AutoCloseable {
     this.loop = loop;
   }
 
-  /** Returns a builder with the default settings. Before you start the relay, set its database, and its Kafka settings with {@link Builder#kafka}. */
+  /**
+   * Returns a builder with the default settings. Before you start the relay, set its database, and
+   * its Kafka settings with {@link Builder#kafka}.
+   */
   public static Builder builder() {
     return new Builder();
   }
@@ -49,8 +52,11 @@ public final class OutboxRelay implements AutoCloseable {
   }
 
   /**
-   * Stops the relay. The relay waits up to 3 seconds for events in flight, and then leaves its buckets, which are its share of the aggregates, to the other instances. If no other instance is running, the relay first publishes the waiting events, for up to {@link Builder#drainTimeout}. It logs a warning about the events that it could not publish. With the default timeout, this method returns
-   * within 10 seconds even if the database or Kafka hangs.
+   * Stops the relay. The relay waits up to 3 seconds for events in flight, and then leaves its
+   * buckets, which are its share of the aggregates, to the other instances. If no other instance is
+   * running, the relay first publishes the waiting events, for up to {@link Builder#drainTimeout}.
+   * It logs a warning about the events that it could not publish. With the default timeout, this
+   * method returns within 10 seconds even if the database or Kafka hangs.
    */
   @Override
   public void close() {
@@ -109,7 +115,9 @@ public final class OutboxRelay implements AutoCloseable {
 
     /**
      * Sets a supplier of producer settings that can change, such as rotated credentials. They
-     * override those of {@link #kafka}. The relay calls the supplier before each poll, so the supplier must be fast and thread-safe. The relay reconnects to Kafka when the settings differ from the previous result.
+     * override those of {@link #kafka}. The relay calls the supplier before each poll, so the
+     * supplier must be fast and thread-safe. The relay reconnects to Kafka when the settings differ
+     * from the previous result.
      */
     public Builder changingKafka(Supplier<? extends Map<String, ?>> producerSettings) {
       this.changingKafka = requireNonNull(producerSettings, "producerSettings");
@@ -162,7 +170,10 @@ public final class OutboxRelay implements AutoCloseable {
      * waits for it.
      *
      * @throws IllegalArgumentException if a setting is missing or invalid
-     * @throws IllegalStateException if the database refuses the login, if the outbox is unusable or is registered for a CDC relay, if another running relay sends the outbox's events to other topics or another Kafka cluster, or if the connection goes through a transaction pooler
+     * @throws IllegalStateException if the database refuses the login, if the outbox is unusable or
+     *     is registered for a CDC relay, if another running relay sends the outbox's events to
+     *     other topics or another Kafka cluster, or if the connection goes through a transaction
+     *     pooler
      */
     public OutboxRelay start() {
       String name = instance == null ? defaultInstanceName() : instance;

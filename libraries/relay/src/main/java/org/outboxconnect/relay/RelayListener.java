@@ -3,7 +3,9 @@ package org.outboxconnect.relay;
 import java.time.Duration;
 
 /**
- * Receives notifications of a relay's activity, so that an application can record metrics. The relay's thread calls the listener, so its methods must not block. If a method throws an exception, the relay logs it, and delivery is not affected.
+ * Receives notifications of a relay's activity, so that an application can record metrics. The
+ * relay's thread calls the listener, so its methods must not block. If a method throws an
+ * exception, the relay logs it, and delivery is not affected.
  */
 public interface RelayListener {
 

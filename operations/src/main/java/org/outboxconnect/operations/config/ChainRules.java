@@ -18,7 +18,9 @@ import org.outboxconnect.smt.OutboxMessage;
 import org.outboxconnect.smt.OutboxRecord;
 
 /**
- * Checks a connector's SMTs and predicates. To validate one of this project's own SMTs or predicates, this class creates an instance and calls its {@code configure} method, which rejects invalid settings.
+ * Checks a connector's SMTs and predicates. To validate one of this project's own SMTs or
+ * predicates, this class creates an instance and calls its {@code configure} method, which rejects
+ * invalid settings.
  */
 final class ChainRules {
 
@@ -53,7 +55,10 @@ final class ChainRules {
   }
 
   /**
-   * Validates an SMT or predicate of this project by calling its {@code configure} method. It also reports a plugin that Connect cannot load, because its class is not set or is an unknown class in our package. Returns true in both cases, because the plugin then needs no further checks. Returns false for any other plugin.
+   * Validates an SMT or predicate of this project by calling its {@code configure} method. It also
+   * reports a plugin that Connect cannot load, because its class is not set or is an unknown class
+   * in our package. Returns true in both cases, because the plugin then needs no further checks.
+   * Returns false for any other plugin.
    */
   private static boolean configure(Setup setup, Plugin smt) {
     Configurable plugin =
@@ -101,7 +106,9 @@ final class ChainRules {
   private static void foreign(Setup setup, Plugin smt, boolean beforeRouter) {
     String key = smt.key("type");
     String predicate = smt.predicate().type();
-    // Report a harmful SMT as an error only if it is certain to run for outbox events, and as a warning if it is not. If the SMT's predicate tests the topic or a header, the configuration alone does not show whether the predicate selects outbox events.
+    // Report a harmful SMT as an error only if it is certain to run for outbox events, and as a
+    // warning if it is not. If the SMT's predicate tests the topic or a header, the configuration
+    // alone does not show whether the predicate selects outbox events.
     boolean certain =
         predicate.isEmpty()
             || predicate.equals("IsOutboxInsert")

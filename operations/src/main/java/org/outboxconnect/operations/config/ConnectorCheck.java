@@ -9,7 +9,8 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel.Kind;
 
 /**
  * Finds connector settings that lose, corrupt, reorder or block events, without contacting a
- * server. It can check our CDC connector, our polling connector and Debezium's PostgreSQL connector. This class is thread-safe.
+ * server. It can check our CDC connector, our polling connector and Debezium's PostgreSQL
+ * connector. This class is thread-safe.
  *
  * <p>A value that refers to a config provider cannot be checked, and is accepted.
  */
@@ -32,7 +33,8 @@ public final class ConnectorCheck {
    * Checks one connector together with the properties of its worker.
    *
    * @param connectorJson {@code {"name": …, "config": {…}}} or the inner object alone
-   * @param workerProperties all of the worker's properties; the check assumes Connect's default for a property that is missing
+   * @param workerProperties all of the worker's properties; the check assumes Connect's default for
+   *     a property that is missing
    * @return the findings; empty if all is well
    * @throws UnreadableConnectorException if the text is not a JSON object
    */
@@ -42,9 +44,11 @@ public final class ConnectorCheck {
 
   /**
    * Checks that several connectors do not share something that each needs for itself, such as a
-   * replication slot, and that one database server can serve them all. This method does not check each connector's own settings. Use {@link #check(String)} for that.
+   * replication slot, and that one database server can serve them all. This method does not check
+   * each connector's own settings. Use {@link #check(String)} for that.
    *
-   * @param connectorJsons a map from the name of each connector's file to the JSON text of that file, in any order
+   * @param connectorJsons a map from the name of each connector's file to the JSON text of that
+   *     file, in any order
    * @param server the limits of the server, if they are known
    * @return the findings; empty if all is well
    * @throws UnreadableConnectorException if a text is not a JSON object; the exception's message
@@ -81,7 +85,8 @@ public final class ConnectorCheck {
   }
 
   private static void checkRelay(Setup setup) {
-    // Run ChainRules first. Besides checking the SMTs, it adds the default settings of the SMT OutboxGuard to "setup", and later rules read those defaults.
+    // Run ChainRules first. Besides checking the SMTs, it adds the default settings of the SMT
+    // OutboxGuard to "setup", and later rules read those defaults.
     ChainRules.check(setup);
     RouterRules.check(setup);
     if (setup.kind != Kind.POLLING) {
@@ -95,7 +100,6 @@ public final class ConnectorCheck {
       WorkerRules.check(setup);
     }
     // Run this check last, because it skips the keys for which another rule has reported an error.
-    KeyRules.checkConnector(
-        setup);
+    KeyRules.checkConnector(setup);
   }
 }

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name the connector's name, if the file has one beside the {@code config} object
  * @param config the settings, in the order of the file
- * @param doubled the keys that occur more than once in the file; only the last value of such a key is used
+ * @param doubled the keys that occur more than once in the file; only the last value of such a key
+ *     is used
  * @param notText the keys whose value is null, an array or an object; they are not in {@code
  *     config}
  */
@@ -98,7 +99,9 @@ record ConnectorFile(
     }
 
     /**
-     * Discards the top-level JSON members that were read before the {@code config} object, except for the connector's name. If a file has a {@code config} object, only that object holds settings. The other top-level members are fields that Connect adds.
+     * Discards the top-level JSON members that were read before the {@code config} object, except
+     * for the connector's name. If a file has a {@code config} object, only that object holds
+     * settings. The other top-level members are fields that Connect adds.
      */
     private void forgetOuter() {
       name = Optional.ofNullable(config.get("name"));

@@ -7,7 +7,9 @@ import java.util.regex.Pattern;
 import org.outboxconnect.operations.internal.server.Outbox;
 
 /**
- * Checks the settings of a connector that uses Debezium's {@code PostgresConnector}. Our connector {@code OutboxCdcSource} does not need these checks, because it controls these settings itself. {@code PostgresConnector} leaves them to the user.
+ * Checks the settings of a connector that uses Debezium's {@code PostgresConnector}. Our connector
+ * {@code OutboxCdcSource} does not need these checks, because it controls these settings itself.
+ * {@code PostgresConnector} leaves them to the user.
  */
 final class DebeziumRules {
 
@@ -16,7 +18,9 @@ final class DebeziumRules {
 
   /**
    * The longest heartbeat interval that the one-table setup may have without a warning. An idle
-   * slot advances only after a heartbeat and the worker's next offset flush. The monitor reports a slot that has not advanced for three minutes. This interval plus the worker's default flush interval stays below those three minutes.
+   * slot advances only after a heartbeat and the worker's next offset flush. The monitor reports a
+   * slot that has not advanced for three minutes. This interval plus the worker's default flush
+   * interval stays below those three minutes.
    */
   private static final long MAX_ONE_TABLE_HEARTBEAT_MILLIS = 60_000;
 
@@ -174,7 +178,9 @@ final class DebeziumRules {
     }
     String converting = "event.converting.failure.handling.mode";
     if (setup.isNot(converting, "fail")) {
-      // Report an error if the user has set the key, and only a warning if Debezium's default, "warn", applies. That default does no harm to text, uuid and jsonb columns, because Debezium can always convert their values.
+      // Report an error if the user has set the key, and only a warning if Debezium's default,
+      // "warn", applies. That default does no harm to text, uuid and jsonb columns, because
+      // Debezium can always convert their values.
       setup.report(
           setup.has(converting),
           "columns-skipped",

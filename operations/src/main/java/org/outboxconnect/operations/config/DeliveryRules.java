@@ -228,7 +228,8 @@ final class DeliveryRules {
 
   private void order() {
     long inFlight = Setup.parse(producer(IN_FLIGHT)).orElse(1L);
-    // Unlike other Kafka producers, Connect's producer is not idempotent by default. It is idempotent only if enable.idempotence is true, or if exactly-once support is on.
+    // Unlike other Kafka producers, Connect's producer is not idempotent by default. It is
+    // idempotent only if enable.idempotence is true, or if exactly-once support is on.
     boolean idempotent =
         producer("enable.idempotence").equals("true")
             || setup.is("exactly.once.support", "required")
@@ -273,7 +274,9 @@ final class DeliveryRules {
     for (String key : setup.config.keySet()) {
       ConfigDef.ConfigKey definition =
           key.startsWith(OVERRIDE) ? declared.get(key.substring(OVERRIDE.length())) : null;
-      // Validate each producer override against Kafka's own definition of that setting. Skip a setting whose value is a class name, because validating it would load the class, and only the Connect worker can do that.
+      // Validate each producer override against Kafka's own definition of that setting. Skip a
+      // setting whose value is a class name, because validating it would load the class, and only
+      // the Connect worker can do that.
       if (definition != null
           && definition.type != ConfigDef.Type.CLASS
           && !setup.isReference(key)

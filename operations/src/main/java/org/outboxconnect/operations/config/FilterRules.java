@@ -99,7 +99,9 @@ final class FilterRules {
             .isPresent();
     String heartbeats = "public.outbox_heartbeat";
     if (setup.isOneTable()) {
-      // Require a table filter only if Debezium creates the publication. The SQL script of the one-table setup creates a publication that contains only the outbox table, so a connector that uses that publication needs no filter.
+      // Require a table filter only if Debezium creates the publication. The SQL script of the
+      // one-table setup creates a publication that contains only the outbox table, so a connector
+      // that uses that publication needs no filter.
       if (!filtered && setup.isNot("publication.autocreate.mode", "disabled|no_tables")) {
         setup.error(
             "tables-not-limited",

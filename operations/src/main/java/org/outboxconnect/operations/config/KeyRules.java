@@ -17,7 +17,9 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel.Kind;
 import org.outboxconnect.records.internal.guard.UnknownKeys;
 
 /**
- * Checks the keys of a connector file, for example for duplicates and misspellings. For this project's connectors, it also runs the part of the connector's own validation that needs no database.
+ * Checks the keys of a connector file, for example for duplicates and misspellings. For this
+ * project's connectors, it also runs the part of the connector's own validation that needs no
+ * database.
  */
 final class KeyRules {
 
@@ -124,7 +126,9 @@ final class KeyRules {
   }
 
   /**
-   * Returns a copy of the settings that has no references to config providers, because only a Connect worker can resolve them. A setting with such a reference is removed, so that its default applies. If the setting is required, it gets a dummy value instead.
+   * Returns a copy of the settings that has no references to config providers, because only a
+   * Connect worker can resolve them. A setting with such a reference is removed, so that its
+   * default applies. If the setting is required, it gets a dummy value instead.
    */
   private static Map<String, String> resolved(Setup setup, ConfigDef definition) {
     Map<String, String> settings = new HashMap<>(setup.config);
@@ -143,7 +147,9 @@ final class KeyRules {
 
   /**
    * Reports misspelt and renamed keys. A misspelt Debezium key is an error for {@code
-   * OutboxCdcSource}, which rejects it. For Debezium's {@code PostgresConnector}, a misspelt key is only a warning. The setting that the user meant then keeps its default value, and the other rules check that default.
+   * OutboxCdcSource}, which rejects it. For Debezium's {@code PostgresConnector}, a misspelt key is
+   * only a warning. The setting that the user meant then keeps its default value, and the other
+   * rules check that default.
    */
   private static void checkSpelling(Setup setup) {
     UnknownKeys.misspelt(DEBEZIUM_KEYS, setup.config.keySet())

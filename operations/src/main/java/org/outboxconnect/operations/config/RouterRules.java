@@ -11,7 +11,9 @@ import org.outboxconnect.contract.internal.connector.Plugin;
 import org.outboxconnect.records.internal.guard.UnknownKeys;
 
 /**
- * Checks the settings of Debezium's EventRouter, the SMT that turns an outbox row into a record for the event's topic. EventRouter validates few of its settings in advance, so most mistakes would only show when the first event arrives.
+ * Checks the settings of Debezium's EventRouter, the SMT that turns an outbox row into a record for
+ * the event's topic. EventRouter validates few of its settings in advance, so most mistakes would
+ * only show when the first event arrives.
  */
 final class RouterRules {
 
@@ -35,7 +37,8 @@ final class RouterRules {
               "aggregate_type"));
 
   /**
-   * The default values of EventRouter's settings. A test checks that these defaults and the keys in {@link #OTHER_KEYS} match Debezium's definitions.
+   * The default values of EventRouter's settings. A test checks that these defaults and the keys in
+   * {@link #OTHER_KEYS} match Debezium's definitions.
    */
   static final Map<String, String> DEFAULTS =
       Map.of(
@@ -197,7 +200,9 @@ final class RouterRules {
     }
     String topic;
     try {
-      // Compute the topic for the sample aggregate type "order". The appended "|" adds an empty alternative, so the regular expression finds a match even if the configured expression does not match the sample. The replacement is therefore
+      // Compute the topic for the sample aggregate type "order". The appended "|" adds an empty
+      // alternative, so the regular expression finds a match even if the configured expression does
+      // not match the sample. The replacement is therefore
       // always evaluated, and it throws if it refers to a group that does not exist.
       topic = Pattern.compile(value(REGEX) + "|").matcher("order").replaceFirst(value(REPLACEMENT));
     } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
@@ -233,7 +238,11 @@ final class RouterRules {
     }
   }
 
-  /** Whether EventRouter makes the record's value a Connect {@code Struct}, instead of passing on the payload column unchanged. It does so if it expands the JSON payload, or wraps the payload together with other columns. */
+  /**
+   * Whether EventRouter makes the record's value a Connect {@code Struct}, instead of passing on
+   * the payload column unchanged. It does so if it expands the JSON payload, or wraps the payload
+   * together with other columns.
+   */
   static boolean buildsStruct(Setup setup, Plugin router) {
     return setup.is(router.key(EXPAND), "true")
         || setup.is(router.key(PLACEMENT), ".*:\\s*envelope.*");

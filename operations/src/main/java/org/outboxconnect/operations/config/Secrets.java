@@ -14,7 +14,9 @@ final class Secrets {
               + "|auth\\.user\\.info|connection.?string");
 
   /**
-   * Matches keys that do not hold a secret although their names contain a word such as "token". Such a key only says where the secret is or how it is used, for example the URL from which a token is fetched.
+   * Matches keys that do not hold a secret although their names contain a word such as "token".
+   * Such a key only says where the secret is or how it is used, for example the URL from which a
+   * token is fetched.
    */
   private static final Pattern PLACE =
       Pattern.compile(".*\\.(url|path|file|location|class|ms|seconds|name|id|type|aud|scope)");
@@ -26,7 +28,10 @@ final class Secrets {
 
   private Secrets() {}
 
-  /** Whether the key's name suggests that its value is a secret, such as a password. Such a value has to come from a Kafka Connect config provider. */
+  /**
+   * Whether the key's name suggests that its value is a secret, such as a password. Such a value
+   * has to come from a Kafka Connect config provider.
+   */
   static boolean isSecret(String key) {
     String name = key.toLowerCase(Locale.ROOT);
     return WORDS.matcher(name).find() && !PLACE.matcher(name).matches();

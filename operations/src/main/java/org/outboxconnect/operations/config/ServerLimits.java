@@ -1,12 +1,15 @@
 package org.outboxconnect.operations.config;
 
 /**
- * The replication limits of a PostgreSQL server. {@link ConnectorCheck#checkTogether} does not connect to the server, so its caller supplies these limits.
+ * The replication limits of a PostgreSQL server. {@link ConnectorCheck#checkTogether} does not
+ * connect to the server, so its caller supplies these limits.
  *
  * @param maxReplicationSlots the value of the server's setting {@code max_replication_slots}
  * @param maxWalSenders the value of the server's setting {@code max_wal_senders}
- * @param otherSlots the number of slots that do not belong to the checked connectors, including the slots of standbys
- * @param otherSenders the number of WAL senders that other clients, including base backups, need while the checked connectors run
+ * @param otherSlots the number of slots that do not belong to the checked connectors, including the
+ *     slots of standbys
+ * @param otherSenders the number of WAL senders that other clients, including base backups, need
+ *     while the checked connectors run
  */
 public record ServerLimits(
     int maxReplicationSlots, int maxWalSenders, int otherSlots, int otherSenders) {

@@ -23,7 +23,8 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel.Kind;
 final class Setup {
 
   /**
-   * A copy of Debezium's default values for the settings that the rules read. A test checks that the copy matches Debezium's definitions.
+   * A copy of Debezium's default values for the settings that the rules read. A test checks that
+   * the copy matches Debezium's definitions.
    */
   static final Map<String, String> DEBEZIUM_DEFAULTS =
       Map.of(
@@ -80,7 +81,9 @@ final class Setup {
   }
 
   /**
-   * Whether the connector is known to use this project's outbox table and record format. That is true of our own connectors, and of a Debezium connector that uses our SMTs or our predicate. If the result is false, the rules must not assume our table or our record format.
+   * Whether the connector is known to use this project's outbox table and record format. That is
+   * true of our own connectors, and of a Debezium connector that uses our SMTs or our predicate. If
+   * the result is false, the rules must not assume our table or our record format.
    */
   boolean usesOurSchema() {
     return kind != Kind.DEBEZIUM
@@ -97,7 +100,8 @@ final class Setup {
    * Whether the connector belongs to the one-table setup: it uses {@code PostgresConnector} with
    * our SMTs, and nothing of the full installation. The heartbeat query of the one-table setup is
    * recognized by the text {@code 'outbox-heartbeat'}. A connector without that query counts as
-   * one-table only if it also has no table filter. A table filter suggests the full installation, because the full installation has a heartbeat table that the connector must exclude.
+   * one-table only if it also has no table filter. A table filter suggests the full installation,
+   * because the full installation has a heartbeat table that the connector must exclude.
    */
   boolean isOneTable() {
     String heartbeat = config.getOrDefault("heartbeat.action.query", "");
@@ -111,7 +115,9 @@ final class Setup {
   }
 
   /**
-   * Returns a setting's value, or its default if the setting is absent. The result is empty if the setting has neither a value nor a default. It is also empty if a config provider supplies the value, because the value is then unknown.
+   * Returns a setting's value, or its default if the setting is absent. The result is empty if the
+   * setting has neither a value nor a default. It is also empty if a config provider supplies the
+   * value, because the value is then unknown.
    */
   String value(String key) {
     return isReference(key) ? "" : config.getOrDefault(key, defaults.getOrDefault(key, "")).strip();
@@ -130,7 +136,10 @@ final class Setup {
     return value(key).matches("(?is)" + pattern);
   }
 
-  /** Whether the setting has a known value that does not match the regular expression. Unlike {@code !is(key, pattern)}, this method returns false whenever {@link #value} is empty. */
+  /**
+   * Whether the setting has a known value that does not match the regular expression. Unlike {@code
+   * !is(key, pattern)}, this method returns false whenever {@link #value} is empty.
+   */
   boolean isNot(String key, String pattern) {
     return !value(key).isEmpty() && !is(key, pattern);
   }
@@ -147,7 +156,11 @@ final class Setup {
     return ConnectorModel.split(value(key));
   }
 
-  /** Whether a setting such as {@code table.include.list} selects {@code text}. The setting's value is a comma-separated list of regular expressions. As in Debezium, one of the expressions must match the whole text. */
+  /**
+   * Whether a setting such as {@code table.include.list} selects {@code text}. The setting's value
+   * is a comma-separated list of regular expressions. As in Debezium, one of the expressions must
+   * match the whole text.
+   */
   boolean lists(String key, String text) {
     try {
       return ConnectorModel.lists(value(key), text);
@@ -184,7 +197,9 @@ final class Setup {
   }
 
   /**
-   * Returns the advice {@code fix}, with a warning about ordering appended if {@code moves} is true. Callers pass true if following the advice can move an aggregate's events to another partition.
+   * Returns the advice {@code fix}, with a warning about ordering appended if {@code moves} is
+   * true. Callers pass true if following the advice can move an aggregate's events to another
+   * partition.
    */
   static String movingKeys(boolean moves, String fix) {
     return moves
@@ -202,7 +217,10 @@ final class Setup {
     return defaults.containsKey(key) ? "defaults to [" + defaults.get(key) + "]" : "is not set";
   }
 
-  /** Adds a finding for each key that a connector's or SMT's own validation has rejected. Keys that already have an error are skipped, and so are keys whose value comes from a config provider. */
+  /**
+   * Adds a finding for each key that a connector's or SMT's own validation has rejected. Keys that
+   * already have an error are skipped, and so are keys whose value comes from a config provider.
+   */
   void rejected(String rule, Config validation) {
     for (ConfigValue value : validation.configValues()) {
       if (!value.errorMessages().isEmpty()

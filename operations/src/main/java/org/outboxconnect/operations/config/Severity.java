@@ -4,6 +4,9 @@ package org.outboxconnect.operations.config;
 public enum Severity {
   /** An error: the setting loses, corrupts, reorders or blocks events. */
   REFUSED,
-  /** A warning: the setting is risky, or the connector's configuration file alone does not show whether the setting does harm. */
+  /**
+   * A warning: the setting is risky, or the connector's configuration file alone does not show
+   * whether the setting does harm.
+   */
   WARNING
 }

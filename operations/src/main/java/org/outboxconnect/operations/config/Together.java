@@ -11,7 +11,8 @@ import java.util.function.Function;
 import org.outboxconnect.contract.internal.connector.ConnectorModel.Kind;
 
 /**
- * Checks that several connectors share nothing that must be unique, such as a name or a replication slot. It also checks that one PostgreSQL server has enough slots and WAL senders for all of them.
+ * Checks that several connectors share nothing that must be unique, such as a name or a replication
+ * slot. It also checks that one PostgreSQL server has enough slots and WAL senders for all of them.
  */
 final class Together {
 
@@ -82,9 +83,11 @@ final class Together {
   }
 
   /**
-   * Returns a string that is equal for two connectors if their values of {@code key} conflict. The string consists of that value, followed by the values of the {@code scope} keys. The {@code scope} keys say where the value must be unique. For example, a
-   * slot name must be unique only among the connectors with the same host and port. Equal
-   * references to config providers count as equal values.
+   * Returns a string that is equal for two connectors if their values of {@code key} conflict. The
+   * string consists of that value, followed by the values of the {@code scope} keys. The {@code
+   * scope} keys say where the value must be unique. For example, a slot name must be unique only
+   * among the connectors with the same host and port. Equal references to config providers count as
+   * equal values.
    */
   private static String on(Setup setup, String key, String... scope) {
     Function<String, String> value =

@@ -5,7 +5,9 @@ import java.util.function.Predicate;
 import java.util.regex.PatternSyntaxException;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 
-/** Checks whether the properties of a Kafka Connect worker allow that worker to run the connector. */
+/**
+ * Checks whether the properties of a Kafka Connect worker allow that worker to run the connector.
+ */
 final class WorkerRules {
 
   private static final String PROVIDERS = "config.providers";

@@ -29,7 +29,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.ScopeType;
 
-/** The main class of the command-line tool {@code outboxctl}. Its annotation lists the tool's commands. */
+/**
+ * The main class of the command-line tool {@code outboxctl}. Its annotation lists the tool's
+ * commands.
+ */
 @Command(
     name = "outboxctl",
     scope = ScopeType.INHERIT,

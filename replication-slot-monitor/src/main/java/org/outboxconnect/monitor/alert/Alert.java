@@ -13,11 +13,17 @@ import org.outboxconnect.monitor.status.Finding;
 import org.outboxconnect.monitor.verdict.FindingKind;
 
 /**
- * The lifecycle of one alert, from the first poll with a finding to the poll that resolves it. The repeat interval is the time after which an alert that is still firing is sent again. Within one interval, each kind of finding and each rise in urgency causes only one notification, even if the finding keeps changing back and forth.
+ * The lifecycle of one alert, from the first poll with a finding to the poll that resolves it. The
+ * repeat interval is the time after which an alert that is still firing is sent again. Within one
+ * interval, each kind of finding and each rise in urgency causes only one notification, even if the
+ * finding keeps changing back and forth.
  */
 final class Alert {
 
-  /** The number of polls that must report a finding before its alert fires. The kinds of finding in {@link #IMMEDIATE} fire on the first poll instead. */
+  /**
+   * The number of polls that must report a finding before its alert fires. The kinds of finding in
+   * {@link #IMMEDIATE} fire on the first poll instead.
+   */
   static final int POLLS_TO_FIRE = 2;
 
   /**
@@ -86,7 +92,8 @@ final class Alert {
   }
 
   /**
-   * Records a poll that could not tell whether this alert still applies, such as a poll of another server. Returns a repeated notification if the repeat interval has passed.
+   * Records a poll that could not tell whether this alert still applies, such as a poll of another
+   * server. Returns a repeated notification if the repeat interval has passed.
    */
   Optional<AlertMessage> passTime(Instant at) {
     return isRepeatDue(at) ? Optional.of(nextMessage(Reason.REPEATED, at)) : Optional.empty();

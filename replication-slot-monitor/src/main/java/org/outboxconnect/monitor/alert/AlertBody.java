@@ -21,7 +21,9 @@ final class AlertBody {
   private AlertBody() {}
 
   /**
-   * Formats a message as JSON in the webhook's format. The JSON links to the alert's runbook, which the monitor serves. If {@code monitor}, the monitor's URL, is null, that link is a relative path.
+   * Formats a message as JSON in the webhook's format. The JSON links to the alert's runbook, which
+   * the monitor serves. If {@code monitor}, the monitor's URL, is null, that link is a relative
+   * path.
    */
   static String of(
       AlertMessage message, WebhookConfig.Format format, Instant sentAt, @Nullable URI monitor) {

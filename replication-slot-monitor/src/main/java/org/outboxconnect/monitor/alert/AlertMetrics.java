@@ -5,7 +5,10 @@ import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.util.List;
 
-/** The Prometheus metrics about the delivery of alerts to webhooks. The time series of each webhook exist from the monitor's start, even before the first alert is sent. */
+/**
+ * The Prometheus metrics about the delivery of alerts to webhooks. The time series of each webhook
+ * exist from the monitor's start, even before the first alert is sent.
+ */
 final class AlertMetrics {
 
   private static final String LABEL = "webhook";

@@ -19,7 +19,10 @@ final class AlertTracker {
   private final Duration repeatInterval;
   private final Map<AlertKey, Alert> alerts = new LinkedHashMap<>();
 
-  /** Creates a tracker that ignores findings whose severity is below {@code minimum}. Findings with the severity OK are always ignored. */
+  /**
+   * Creates a tracker that ignores findings whose severity is below {@code minimum}. Findings with
+   * the severity OK are always ignored.
+   */
   AlertTracker(Severity minimum, Duration repeatInterval) {
     this.minimum = minimum.atLeast(Severity.INFO);
     this.repeatInterval = repeatInterval;

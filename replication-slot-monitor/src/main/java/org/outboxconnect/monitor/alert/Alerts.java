@@ -25,7 +25,10 @@ public final class Alerts implements AutoCloseable {
   private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(5));
 
   /**
-   * For this long after a scrape, the monitor assumes that Prometheus is scraping its metrics. Prometheus can raise the alerts that a slot is running out of room for WAL. While it is scraping, the monitor therefore does not have to send those alerts to a webhook. This duration is longer than the usual scrape intervals.
+   * For this long after a scrape, the monitor assumes that Prometheus is scraping its metrics.
+   * Prometheus can raise the alerts that a slot is running out of room for WAL. While it is
+   * scraping, the monitor therefore does not have to send those alerts to a webhook. This duration
+   * is longer than the usual scrape intervals.
    */
   private static final Duration RECENT_SCRAPE = Duration.ofMinutes(3);
 
@@ -38,7 +41,8 @@ public final class Alerts implements AutoCloseable {
   private volatile Instant scrapedAt = Instant.MIN;
 
   /**
-   * Creates an instance that uses the default thresholds for the alerts that a slot is running out of room for WAL. No thread starts until there is a message to send.
+   * Creates an instance that uses the default thresholds for the alerts that a slot is running out
+   * of room for WAL. No thread starts until there is a message to send.
    */
   public Alerts(List<WebhookConfig> webhooks, InstantSource clock) {
     this(webhooks, clock, BACKOFF, null, Thresholds.DEFAULTS);
@@ -79,7 +83,10 @@ public final class Alerts implements AutoCloseable {
     metrics.register(registry, webhooks, () -> scrapedAt = clock.instant());
   }
 
-  /** Updates the alerts from the monitor's status after a poll. This method logs the resulting messages and queues them for the webhooks. It never waits for a webhook. */
+  /**
+   * Updates the alerts from the monitor's status after a poll. This method logs the resulting
+   * messages and queues them for the webhooks. It never waits for a webhook.
+   */
   public synchronized void accept(MonitorStatus status) {
     boolean isScraped = clock.instant().isBefore(scrapedAt.plus(RECENT_SCRAPE));
     for (PollResult poll : tracker.of(status)) {

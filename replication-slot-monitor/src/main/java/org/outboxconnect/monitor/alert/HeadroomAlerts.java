@@ -24,7 +24,10 @@ import org.outboxconnect.monitor.verdict.Thresholds;
 
 /**
  * Raises the three alerts about a slot's headroom, which is the WAL that can still be written
- * before the slot is invalidated or the disk is full. An alert fires once its condition has lasted for as long as the corresponding Prometheus alerting rule requires. The findings of these alerts are not added to the monitor's status, so they change neither the metrics nor the exit code of the monitor's {@code check} command. Not thread-safe.
+ * before the slot is invalidated or the disk is full. An alert fires once its condition has lasted
+ * for as long as the corresponding Prometheus alerting rule requires. The findings of these alerts
+ * are not added to the monitor's status, so they change neither the metrics nor the exit code of
+ * the monitor's {@code check} command. Not thread-safe.
  */
 final class HeadroomAlerts {
 

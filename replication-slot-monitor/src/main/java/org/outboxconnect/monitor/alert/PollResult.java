@@ -21,7 +21,9 @@ record PollResult(Instant at, String server, boolean polled, List<Finding> findi
   }
 
   /**
-   * Whether this poll was able to examine the subject of the given alert, such as a slot or a connector. If it was, and the poll has no finding for the alert, the problem is gone. If it was not, a missing finding says nothing about the problem.
+   * Whether this poll was able to examine the subject of the given alert, such as a slot or a
+   * connector. If it was, and the poll has no finding for the alert, the problem is gone. If it was
+   * not, a missing finding says nothing about the problem.
    */
   boolean covers(AlertKey key) {
     return key.subject().server().equals(server)

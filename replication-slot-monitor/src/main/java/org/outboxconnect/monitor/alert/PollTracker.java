@@ -8,8 +8,10 @@ import org.outboxconnect.monitor.status.ServerStatus;
 import org.outboxconnect.monitor.verdict.FindingKind;
 
 /**
- * Extracts the results of new polls from a {@link MonitorStatus}, which describes all monitored database servers. The monitor publishes such a status after each poll of any one server. The status also repeats the last results of the other servers, and those must not count as new polls. Not
- * thread-safe.
+ * Extracts the results of new polls from a {@link MonitorStatus}, which describes all monitored
+ * database servers. The monitor publishes such a status after each poll of any one server. The
+ * status also repeats the last results of the other servers, and those must not count as new polls.
+ * Not thread-safe.
  */
 final class PollTracker {
 

@@ -14,12 +14,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
-/** Sends JSON to a webhook in an HTTP POST request. The description of a failure never contains the webhook's URL, because that URL is a secret. */
+/**
+ * Sends JSON to a webhook in an HTTP POST request. The description of a failure never contains the
+ * webhook's URL, because that URL is a secret.
+ */
 final class Post {
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
-  /** The HTTP status codes with which a webhook rejects the request's body. A retry with the same body would fail too. */
+  /**
+   * The HTTP status codes with which a webhook rejects the request's body. A retry with the same
+   * body would fail too.
+   */
   private static final Set<Integer> REFUSED = Set.of(400, 413, 415, 422);
 
   private final Duration timeout;
@@ -42,8 +48,10 @@ final class Post {
   /**
    * The result of one attempt.
    *
-   * @param kind whether the body was delivered, the attempt failed and can be retried, or the webhook refused the body so that a retry cannot help
-   * @param why the HTTP status code, or the class name of the exception if there is no complete response
+   * @param kind whether the body was delivered, the attempt failed and can be retried, or the
+   *     webhook refused the body so that a retry cannot help
+   * @param why the HTTP status code, or the class name of the exception if there is no complete
+   *     response
    */
   record Outcome(Kind kind, String why) {
     enum Kind {
@@ -54,7 +62,9 @@ final class Post {
   }
 
   /**
-   * Posts the body to the address once. If either supplier throws an exception, this method returns a failed outcome, so that the exception does not end the calling thread, which delivers the alerts.
+   * Posts the body to the address once. If either supplier throws an exception, this method returns
+   * a failed outcome, so that the exception does not end the calling thread, which delivers the
+   * alerts.
    */
   Outcome send(Supplier<URI> address, Supplier<String> body) throws InterruptedException {
     try {

@@ -3,7 +3,10 @@ package org.outboxconnect.monitor.alert;
 import java.time.temporal.ChronoUnit;
 import org.outboxconnect.monitor.status.Finding;
 
-/** Formats an alert as a few lines of text for Slack. It escapes the characters {@code &}, {@code <} and {@code >}, which Slack treats as control characters. */
+/**
+ * Formats an alert as a few lines of text for Slack. It escapes the characters {@code &}, {@code <}
+ * and {@code >}, which Slack treats as control characters.
+ */
 final class SlackText {
 
   private SlackText() {}
@@ -33,8 +36,9 @@ final class SlackText {
   }
 
   /**
-   * Escapes Slack's control characters. The ampersand is replaced first, so that the ampersands in the other two escape sequences are not escaped again. A line break becomes a space, so that a name with a line break cannot add what
-   * looks like another line of the alert.
+   * Escapes Slack's control characters. The ampersand is replaced first, so that the ampersands in
+   * the other two escape sequences are not escaped again. A line break becomes a space, so that a
+   * name with a line break cannot add what looks like another line of the alert.
    */
   static String escape(String text) {
     return text.replace("&", "&amp;")

@@ -17,7 +17,8 @@ final class Undelivered {
   }
 
   /**
-   * Adds a message to the queue, where it replaces any older message of the same alert. This method does not block if the queue is full.
+   * Adds a message to the queue, where it replaces any older message of the same alert. This method
+   * does not block if the queue is full.
    *
    * @return false if the oldest message was dropped to make space
    */

@@ -15,8 +15,8 @@ import org.outboxconnect.monitor.config.WebhookConfig;
 import org.outboxconnect.monitor.status.Finding;
 
 /**
- * Sends alerts to one webhook. It queues the messages and delivers them on its own thread, which starts when the first message is queued.
- * Thread-safe.
+ * Sends alerts to one webhook. It queues the messages and delivers them on its own thread, which
+ * starts when the first message is queued. Thread-safe.
  */
 final class Webhook implements AutoCloseable {
 
@@ -59,7 +59,11 @@ final class Webhook implements AutoCloseable {
     return firing;
   }
 
-  /** Queues the alert messages that result from one poll of a database server. This method never waits for the network. {@code isScraped} is true if the monitor's metrics have been scraped recently. */
+  /**
+   * Queues the alert messages that result from one poll of a database server. This method never
+   * waits for the network. {@code isScraped} is true if the monitor's metrics have been scraped
+   * recently.
+   */
   synchronized void see(PollResult pollResult, boolean isScraped) {
     boolean startsHeadroomAlerts =
         switch (config.headroomAlerts()) {
@@ -67,7 +71,11 @@ final class Webhook implements AutoCloseable {
           case ALWAYS -> true;
           case NEVER -> false;
         };
-    // A slot's headroom is the WAL that can still be written before the slot is invalidated or the disk is full. Leave out the findings about headroom if this webhook must not start such alerts, for example because Prometheus is scraping the metrics and raises the alerts itself. However, keep the finding of an alert that is already firing. Without its finding, that alert would be reported as resolved as soon as Prometheus starts to scrape.
+    // A slot's headroom is the WAL that can still be written before the slot is invalidated or the
+    // disk is full. Leave out the findings about headroom if this webhook must not start such
+    // alerts, for example because Prometheus is scraping the metrics and raises the alerts itself.
+    // However, keep the finding of an alert that is already firing. Without its finding, that alert
+    // would be reported as resolved as soon as Prometheus starts to scrape.
     List<Finding> findings =
         pollResult.findings().stream()
             .filter(
@@ -112,7 +120,8 @@ final class Webhook implements AutoCloseable {
   }
 
   /**
-   * Makes one attempt to deliver a message, and returns the updated number of consecutive failed attempts. The result is 0 if the webhook has accepted the message, or has rejected it for good.
+   * Makes one attempt to deliver a message, and returns the updated number of consecutive failed
+   * attempts. The result is 0 if the webhook has accepted the message, or has rejected it for good.
    */
   private int deliver(AlertMessage message, Post post, int failuresBefore)
       throws InterruptedException {

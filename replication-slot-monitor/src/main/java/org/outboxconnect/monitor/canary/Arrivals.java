@@ -10,13 +10,19 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.config.CanaryConfig;
 import org.outboxconnect.monitor.thread.SmallThreads;
 
-/** Tracks the arrival of canary messages in Kafka. A canary message is a logical decoding message with a unique text, which the monitor writes to the WAL to measure how long the delivery to Kafka takes. Thread-safe. */
+/**
+ * Tracks the arrival of canary messages in Kafka. A canary message is a logical decoding message
+ * with a unique text, which the monitor writes to the WAL to measure how long the delivery to Kafka
+ * takes. Thread-safe.
+ */
 final class Arrivals implements AutoCloseable {
 
   /** The class whose presence shows that kafka-clients is on the class path. */
   private static final String CLIENT = "org.apache.kafka.clients.consumer.KafkaConsumer";
 
-  /** The advice that is added to the error if kafka-clients or one of its dependencies is missing. */
+  /**
+   * The advice that is added to the error if kafka-clients or one of its dependencies is missing.
+   */
   static final String HINT =
       "[Hint: put the jars of kafka-clients and its dependencies in a directory named lib next to the monitor's jar]";
 
@@ -33,7 +39,11 @@ final class Arrivals implements AutoCloseable {
     this.clock = clock;
   }
 
-  /** Creates an instance, and starts a thread that reads from Kafka unless {@code kafka} is null. If the library kafka-clients is missing, no thread starts, and {@link #problem()} reports the missing library. */
+  /**
+   * Creates an instance, and starts a thread that reads from Kafka unless {@code kafka} is null. If
+   * the library kafka-clients is missing, no thread starts, and {@link #problem()} reports the
+   * missing library.
+   */
   static Arrivals of(CanaryConfig.@Nullable Kafka kafka, InstantSource clock) {
     Arrivals arrivals = new Arrivals(kafka != null, clock);
     if (kafka != null) {
@@ -86,7 +96,10 @@ final class Arrivals implements AutoCloseable {
         : Optional.empty();
   }
 
-  /** Returns a sentence that describes the current problem: Kafka is not being read, or a canary message has not arrived for over a minute. The result is empty if there is no problem. */
+  /**
+   * Returns a sentence that describes the current problem: Kafka is not being read, or a canary
+   * message has not arrived for over a minute. The result is empty if there is no problem.
+   */
   Optional<String> problem() {
     return waiting()
         .filter(waiting -> waiting.compareTo(LONG) > 0)

@@ -8,12 +8,15 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the canary messages that have not arrived in Kafka yet, and the latency of the newest message that has arrived. A canary message is a logical decoding message with a unique text, which the monitor writes to the WAL as a test.
+ * Tracks the canary messages that have not arrived in Kafka yet, and the latency of the newest
+ * message that has arrived. A canary message is a logical decoding message with a unique text,
+ * which the monitor writes to the WAL as a test.
  */
 final class Expected {
 
   /**
-   * The maximum number of expected messages. It bounds memory use, and the number of texts that are searched for in each Kafka record.
+   * The maximum number of expected messages. It bounds memory use, and the number of texts that are
+   * searched for in each Kafka record.
    */
   private static final int MOST = 20;
 
@@ -28,13 +31,18 @@ final class Expected {
       oldest = written;
     }
     if (messages.size() == MOST) {
-      // Drop the oldest message to make space. The field "oldest" keeps its value, so waiting() still includes the dropped message when it reports how long messages have been waiting.
+      // Drop the oldest message to make space. The field "oldest" keeps its value, so waiting()
+      // still includes the dropped message when it reports how long messages have been waiting.
       messages.removeFirst();
     }
     messages.addLast(new Message(text, written));
   }
 
-  /** Searches the value of a Kafka record for the text of each expected message. If it finds one, this method records that message's latency, and stops expecting that message and all messages that were written before it. */
+  /**
+   * Searches the value of a Kafka record for the text of each expected message. If it finds one,
+   * this method records that message's latency, and stops expecting that message and all messages
+   * that were written before it.
+   */
   synchronized void see(byte[] record, Instant now) {
     Optional<Message> found =
         messages.stream().filter(message -> Token.isIn(record, message.text())).findFirst();
@@ -45,7 +53,10 @@ final class Expected {
     }
   }
 
-  /** Drops all expected messages. It is called when the Kafka consumer has connected, because the messages may have arrived while the topic was not being read. */
+  /**
+   * Drops all expected messages. It is called when the Kafka consumer has connected, because the
+   * messages may have arrived while the topic was not being read.
+   */
   synchronized void forget() {
     messages.clear();
     oldest = null;

@@ -17,7 +17,8 @@ import org.outboxconnect.monitor.config.CanaryConfig;
 /**
  * Reads the new records of a topic in a daemon thread, and passes them to {@link Arrivals}, which
  * looks for canary messages. The consumer belongs to no consumer group and commits nothing. This is
- * the only class that needs {@code kafka-clients}, and the monitor does not load this class if that library is missing.
+ * the only class that needs {@code kafka-clients}, and the monitor does not load this class if that
+ * library is missing.
  */
 record KafkaArrivals(CanaryConfig.Kafka config, Arrivals arrivals) implements Runnable {
 
@@ -29,9 +30,7 @@ record KafkaArrivals(CanaryConfig.Kafka config, Arrivals arrivals) implements Ru
     while (!arrivals.isClosed(Duration.ZERO)) {
       try (Consumer<byte[], byte[]> consumer = consumer()) {
         read(consumer);
-      } catch (IOException
-          | RuntimeException
-              failure) {
+      } catch (IOException | RuntimeException failure) {
         // Report the failure. The loop then retries, because the next attempt may succeed.
         arrivals.cannotRead(describe(failure));
       } catch (LinkageError incomplete) {
@@ -75,7 +74,8 @@ record KafkaArrivals(CanaryConfig.Kafka config, Arrivals arrivals) implements Ru
     }
     consumer.assign(partitions);
     consumer.seekToEnd(partitions);
-    // seekToEnd takes effect only when an offset is first needed. Calling position() makes the consumer look up the end offsets at once, and throws an exception if the lookup fails.
+    // seekToEnd takes effect only when an offset is first needed. Calling position() makes the
+    // consumer look up the end offsets at once, and throws an exception if the lookup fails.
     partitions.forEach(partition -> consumer.position(partition, PATIENCE));
     arrivals.connected();
     while (!arrivals.isClosed(Duration.ZERO)) {
@@ -90,7 +90,9 @@ record KafkaArrivals(CanaryConfig.Kafka config, Arrivals arrivals) implements Ru
   }
 
   /**
-   * Returns the message of an {@link IOException}, and only the class name of any other exception. The message of an exception from the Kafka client is not shown, because it can contain the consumer's settings.
+   * Returns the message of an {@link IOException}, and only the class name of any other exception.
+   * The message of an exception from the Kafka client is not shown, because it can contain the
+   * consumer's settings.
    */
   private static String describe(Exception failure) {
     return failure instanceof IOException && failure.getMessage() != null

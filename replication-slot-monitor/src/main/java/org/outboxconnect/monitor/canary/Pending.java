@@ -8,7 +8,9 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.sample.Lsn;
 
 /**
- * Tracks the canary's measurements that one slot has not confirmed yet. This class calls each measurement a message. A message consists of a WAL position and the time at which the canary noted that position or wrote a logical decoding message there. Not thread-safe.
+ * Tracks the canary's measurements that one slot has not confirmed yet. This class calls each
+ * measurement a message. A message consists of a WAL position and the time at which the canary
+ * noted that position or wrote a logical decoding message there. Not thread-safe.
  */
 final class Pending {
 
@@ -32,8 +34,9 @@ final class Pending {
   }
 
   /**
-   * Removes the messages up to the slot's confirmed LSN, and records how long the newest of them took to be confirmed. The duration is an upper bound, because it is measured to {@code seen}, the time of the
-   * poll that noticed the confirmation.
+   * Removes the messages up to the slot's confirmed LSN, and records how long the newest of them
+   * took to be confirmed. The duration is an upper bound, because it is measured to {@code seen},
+   * the time of the poll that noticed the confirmation.
    */
   void confirm(Lsn confirmed, Instant seen) {
     Message newest = null;
@@ -45,7 +48,10 @@ final class Pending {
     }
   }
 
-  /** Drops the messages whose position is beyond {@code head}, the current end of the WAL. Such messages must have been written to another server. */
+  /**
+   * Drops the messages whose position is beyond {@code head}, the current end of the WAL. Such
+   * messages must have been written to another server.
+   */
   void dropBeyond(Lsn head) {
     messages.removeIf(message -> message.position().compareTo(head) > 0);
   }
@@ -54,7 +60,10 @@ final class Pending {
     messages.clear();
   }
 
-  /** How long the slot took to confirm the newest confirmed message; null if no message has been confirmed yet. */
+  /**
+   * How long the slot took to confirm the newest confirmed message; null if no message has been
+   * confirmed yet.
+   */
   @Nullable Duration confirmedAfter() {
     return confirmedAfter;
   }

@@ -17,8 +17,11 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.status.CanaryStatus;
 
 /**
- * The canary of one server, which measures how long the server's slots take to confirm a WAL position. The position is either the current end of the WAL, or the position of a logical decoding message that the canary writes. Each later poll of the server yields a
- * {@link ServerSample}, from which the canary sees when the slots have confirmed that position. The canary has no database connection of its own.
+ * The canary of one server, which measures how long the server's slots take to confirm a WAL
+ * position. The position is either the current end of the WAL, or the position of a logical
+ * decoding message that the canary writes. Each later poll of the server yields a {@link
+ * ServerSample}, from which the canary sees when the slots have confirmed that position. The canary
+ * has no database connection of its own.
  *
  * <p>Only the polling thread calls {@link #after}; any thread may call {@link #statuses}.
  */
@@ -59,7 +62,8 @@ public final class SlotCanary implements AutoCloseable {
   }
 
   /**
-   * Creates the canary without writing anything. If the configuration also asks to check that the canary's messages arrive in Kafka, this method starts a daemon thread that reads their topic.
+   * Creates the canary without writing anything. If the configuration also asks to check that the
+   * canary's messages arrive in Kafka, this method starts a daemon thread that reads their topic.
    *
    * @param server name of the server in the configuration
    * @param config the canary's settings, such as the interval and the slots to measure
@@ -71,7 +75,10 @@ public final class SlotCanary implements AutoCloseable {
     return new SlotCanary(server, config, writer, clock, Arrivals.of(config.kafka(), clock));
   }
 
-  /** Reads from the sample which positions the slots have confirmed, and starts a new measurement if one is due. Call this method after each successful poll of the server. */
+  /**
+   * Reads from the sample which positions the slots have confirmed, and starts a new measurement if
+   * one is due. Call this method after each successful poll of the server.
+   */
   public void after(ServerSample sample) {
     boolean standby = sample.isStandby();
     slots.forEach((name, pending) -> look(pending, sample, sample.slot(name)));
@@ -102,7 +109,9 @@ public final class SlotCanary implements AutoCloseable {
   }
 
   /**
-   * Starts a measurement. If a message prefix is configured, this method writes a logical decoding message. By default there is no prefix, and it only records the end of the WAL, because the database's other slots would also receive such a message.
+   * Starts a measurement. If a message prefix is configured, this method writes a logical decoding
+   * message. By default there is no prefix, and it only records the end of the WAL, because the
+   * database's other slots would also receive such a message.
    */
   private void start(ServerSample sample) {
     Instant now = clock.instant();

@@ -7,8 +7,11 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * Creates the unique text of a logical decoding message that the canary writes, and finds that text in a Kafka record. The record may contain the text as it is, in Base64 or in hexadecimal, depending on how Debezium and the Kafka Connect converter encode bytes. The text's length is a multiple of three
- * bytes, so its Base64 form has no padding and does not depend on any bytes that follow it.
+ * Creates the unique text of a logical decoding message that the canary writes, and finds that text
+ * in a Kafka record. The record may contain the text as it is, in Base64 or in hexadecimal,
+ * depending on how Debezium and the Kafka Connect converter encode bytes. The text's length is a
+ * multiple of three bytes, so its Base64 form has no padding and does not depend on any bytes that
+ * follow it.
  */
 final class Token {
 

@@ -8,7 +8,10 @@ import org.outboxconnect.monitor.status.MonitorStatus;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The monitor's {@code check} command. It polls the database servers twice, and reports the result as a Nagios plugin does, with one line of output and an exit code. */
+/**
+ * The monitor's {@code check} command. It polls the database servers twice, and reports the result
+ * as a Nagios plugin does, with one line of output and an exit code.
+ */
 @Command(
     name = "check",
     description = {"Poll twice, print one line and exit, as a Nagios plugin.", ""},

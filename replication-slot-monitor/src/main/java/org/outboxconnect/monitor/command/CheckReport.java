@@ -19,11 +19,14 @@ import org.outboxconnect.monitor.verdict.Severity;
 import org.outboxconnect.monitor.verdict.Thresholds;
 
 /**
- * The result of the monitor's {@code check} command, which is printed in the format of a Nagios plugin.
+ * The result of the monitor's {@code check} command, which is printed in the format of a Nagios
+ * plugin.
  *
  * @param state the overall state, which determines the exit code
- * @param text the problems, most severe first; if there are none, a summary of the slots and outboxes
- * @param performance the Nagios performance data, which are measurements from which graphs can be drawn
+ * @param text the problems, most severe first; if there are none, a summary of the slots and
+ *     outboxes
+ * @param performance the Nagios performance data, which are measurements from which graphs can be
+ *     drawn
  */
 record CheckReport(CheckState state, String text, List<String> performance) {
 

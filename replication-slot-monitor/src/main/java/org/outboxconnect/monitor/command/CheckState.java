@@ -3,7 +3,11 @@ package org.outboxconnect.monitor.command;
 import org.outboxconnect.monitor.status.Finding;
 import org.outboxconnect.monitor.verdict.Verdict;
 
-/** The states that the {@code check} command reports, each with the exit code that Nagios expects for it. They are declared in ascending order of precedence: if several states apply, the command reports the one that is declared last. */
+/**
+ * The states that the {@code check} command reports, each with the exit code that Nagios expects
+ * for it. They are declared in ascending order of precedence: if several states apply, the command
+ * reports the one that is declared last.
+ */
 enum CheckState {
   OK(0),
   UNKNOWN(3),

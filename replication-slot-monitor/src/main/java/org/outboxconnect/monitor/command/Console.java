@@ -20,7 +20,8 @@ record Console(
   }
 
   /**
-   * Whether to use colours. Colours are used only if the output is a terminal, the environment variable TERM is not {@code dumb}, and the variable NO_COLOR is unset or empty.
+   * Whether to use colours. Colours are used only if the output is a terminal, the environment
+   * variable TERM is not {@code dumb}, and the variable NO_COLOR is unset or empty.
    */
   boolean coloured() {
     boolean refused = !environment.getOrDefault("NO_COLOR", "").isEmpty();

@@ -1,6 +1,9 @@
 package org.outboxconnect.monitor.command;
 
-/** The exit codes of the monitor's commands {@code run} and {@code watch}. The command {@code check} takes its exit codes from {@link CheckState}. */
+/**
+ * The exit codes of the monitor's commands {@code run} and {@code watch}. The command {@code check}
+ * takes its exit codes from {@link CheckState}.
+ */
 final class ExitCode {
 
   static final int GOOD = 0;

@@ -10,7 +10,10 @@ import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.watch.DriverLog;
 
-/** Formats each log record as one line for stderr, even if the record's text contains line breaks or other control characters. */
+/**
+ * Formats each log record as one line for stderr, even if the record's text contains line breaks or
+ * other control characters.
+ */
 final class LogLine extends Formatter {
 
   private static final int MAX_CAUSES = 5;
@@ -56,7 +59,10 @@ final class LogLine extends Formatter {
     return logger == null ? "monitor" : logger.substring(logger.lastIndexOf('.') + 1);
   }
 
-  /** Lists an exception and its causes, each with only its top stack frame. That frame is enough to find where the exception was thrown. */
+  /**
+   * Lists an exception and its causes, each with only its top stack frame. That frame is enough to
+   * find where the exception was thrown.
+   */
   private static String causes(@Nullable Throwable thrown) {
     StringBuilder text = new StringBuilder();
     Throwable cause = thrown;

@@ -60,7 +60,10 @@ public final class Main implements Callable<Integer> {
   private final Program program;
   private List<String> secrets = List.of();
 
-  // The options --connect and --connector are declared on methods that fill these two sets. If the options were declared on the fields, picocli would discard the values given before the command name. The @Option annotations of those methods set "order" to give the options a fixed place in the help text, because reflection returns methods in any order.
+  // The options --connect and --connector are declared on methods that fill these two sets. If the
+  // options were declared on the fields, picocli would discard the values given before the command
+  // name. The @Option annotations of those methods set "order" to give the options a fixed place in
+  // the help text, because reflection returns methods in any order.
   private final Set<String> connect = new LinkedHashSet<>();
   private final Set<String> connectors = new LinkedHashSet<>();
 
@@ -137,7 +140,8 @@ public final class Main implements Callable<Integer> {
   }
 
   /**
-   * Returns the exit code for a command that could not write its result to stdout. That exit code never indicates success, even if the command itself succeeded.
+   * Returns the exit code for a command that could not write its result to stdout. That exit code
+   * never indicates success, even if the command itself succeeded.
    */
   private int notPrinted(int code, boolean check) {
     if (!check) {
@@ -183,7 +187,9 @@ public final class Main implements Callable<Integer> {
   }
 
   /**
-   * Prints why a command cannot run, and returns the exit code. The message normally goes to stderr. The {@code check} command runs as a Nagios plugin, so its message goes to stdout as one line, where Nagios reads it.
+   * Prints why a command cannot run, and returns the exit code. The message normally goes to
+   * stderr. The {@code check} command runs as a Nagios plugin, so its message goes to stdout as one
+   * line, where Nagios reads it.
    */
   private int refuse(String message, boolean check) {
     String why = masked(message);
@@ -205,7 +211,8 @@ public final class Main implements Callable<Integer> {
     String masked = message;
     for (String argument : secrets) {
       String value = argument.replaceFirst("^--?[\\w-]+=", "");
-      // Also mask the value with repeated slashes collapsed, because a URL that was parsed as a file path appears in that form in an error message.
+      // Also mask the value with repeated slashes collapsed, because a URL that was parsed as a
+      // file path appears in that form in an error message.
       masked = masked.replace(value, "…").replace(value.replaceAll("/+", "/"), "…");
     }
     return masked;

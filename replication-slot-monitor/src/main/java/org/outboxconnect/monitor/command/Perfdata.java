@@ -14,7 +14,8 @@ import org.outboxconnect.monitor.verdict.Thresholds;
 
 /**
  * Formats the measurements of one slot or outbox as the performance data of a Nagios plugin: {@code
- * 'label'=value[UOM];warn;crit;min;max}. UOM is the unit of measurement. A measurement whose value is unknown is left out.
+ * 'label'=value[UOM];warn;crit;min;max}. UOM is the unit of measurement. A measurement whose value
+ * is unknown is left out.
  */
 final class Perfdata {
 
@@ -73,7 +74,10 @@ final class Perfdata {
     }
   }
 
-  /** Returns the growth of the retained WAL in bytes per second. The value is printed without a unit, because Nagios has no unit for bytes per second. */
+  /**
+   * Returns the growth of the retained WAL in bytes per second. The value is printed without a
+   * unit, because Nagios has no unit for bytes per second.
+   */
   private static @Nullable Double growth(SlotPoint first, SlotPoint last) {
     Long from = first.retained();
     Long to = last.retained();

@@ -14,7 +14,8 @@ import picocli.CommandLine.ParentCommand;
 
 /**
  * A command that only polls, and so can safely run while another instance of the monitor is
- * running. It does not run the canary, save the WAL history to a file, restart Kafka Connect tasks or send alerts.
+ * running. It does not run the canary, save the WAL history to a file, restart Kafka Connect tasks
+ * or send alerts.
  */
 abstract class PollCommand implements Callable<Integer> {
 
@@ -29,7 +30,11 @@ abstract class PollCommand implements Callable<Integer> {
   /** Runs the command and returns its exit code. */
   abstract int execute(Main parent) throws InterruptedException;
 
-  /** Returns a copy of the configuration that has only the selected servers, and polls them at the given interval. The copy omits the features that have side effects: the canary, the history directory, task restarts and webhooks. */
+  /**
+   * Returns a copy of the configuration that has only the selected servers, and polls them at the
+   * given interval. The copy omits the features that have side effects: the canary, the history
+   * directory, task restarts and webhooks.
+   */
   static MonitorConfig readOnly(
       MonitorConfig config, Duration interval, Predicate<String> selected) {
     List<ServerConfig> servers =

@@ -23,7 +23,8 @@ class Program {
   private static final Logger LOG = System.getLogger(Program.class.getName());
 
   /**
-   * How long {@link #poll} waits for the servers' results, in addition to one poll interval. This is longer than the monitor's timeouts for connecting to a server and for polling it.
+   * How long {@link #poll} waits for the servers' results, in addition to one poll interval. This
+   * is longer than the monitor's timeouts for connecting to a server and for polling it.
    */
   private static final Duration POLL_TIMEOUT = Duration.ofSeconds(20);
 
@@ -58,7 +59,10 @@ class Program {
     }
   }
 
-  /** Polls the database servers, answers HTTP requests and sends alerts until the JVM shuts down. Returns an {@link ExitCode}. */
+  /**
+   * Polls the database servers, answers HTTP requests and sends alerts until the JVM shuts down.
+   * Returns an {@link ExitCode}.
+   */
   int serve(MonitorConfig config, Console console) {
     LogLine.toStandardError();
     try (ShutdownHook shutdown = new ShutdownHook()) {
@@ -72,7 +76,8 @@ class Program {
 
   private void serve(MonitorConfig config, ShutdownHook shutdown) {
     PrometheusRegistry registry = new PrometheusRegistry();
-    // Bind the HTTP address first. If another instance of the monitor already listens there, this instance then fails before it polls a server, sends an alert or writes anything.
+    // Bind the HTTP address first. If another instance of the monitor already listens there, this
+    // instance then fails before it polls a server, sends an alert or writes anything.
     try (MonitorServer server = MonitorServer.bind(config.listen());
         Alerts alerts =
             new Alerts(config.webhooks(), clock, config.externalUrl(), config.thresholds());

@@ -5,7 +5,10 @@ import org.outboxconnect.monitor.config.Durations;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Parses the value of a command-line option as a duration, which must be between one second and one hour. */
+/**
+ * Parses the value of a command-line option as a duration, which must be between one second and one
+ * hour.
+ */
 final class Seconds implements ITypeConverter<Duration> {
 
   private static final Duration LEAST = Duration.ofSeconds(1);

@@ -6,7 +6,11 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** Lets the monitor close its resources before the JVM exits. The monitor waits in {@link #await} until the JVM starts to shut down. A shutdown hook then delays the exit until the monitor has closed its resources and called {@link #close}, or until a timeout expires. */
+/**
+ * Lets the monitor close its resources before the JVM exits. The monitor waits in {@link #await}
+ * until the JVM starts to shut down. A shutdown hook then delays the exit until the monitor has
+ * closed its resources and called {@link #close}, or until a timeout expires.
+ */
 final class ShutdownHook implements AutoCloseable {
 
   private static final Logger LOG = System.getLogger(ShutdownHook.class.getName());

@@ -10,7 +10,10 @@ import org.outboxconnect.monitor.status.ServerStatus;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The monitor's {@code watch} command, which shows a table of the slots in a terminal and refreshes it periodically. */
+/**
+ * The monitor's {@code watch} command, which shows a table of the slots in a terminal and refreshes
+ * it periodically.
+ */
 @Command(
     name = "watch",
     description = {"Show a refreshing status table until Ctrl-C.", ""},

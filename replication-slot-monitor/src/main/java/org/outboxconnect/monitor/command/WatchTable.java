@@ -106,7 +106,10 @@ final class WatchTable {
     return time == null ? UNKNOWN : Human.time(time);
   }
 
-  /** Formats the forecast time until the slot is invalidated or its WAL fills the disk. For a slot that is already lost or is missing, the result is a dash. */
+  /**
+   * Formats the forecast time until the slot is invalidated or its WAL fills the disk. For a slot
+   * that is already lost or is missing, the result is a dash.
+   */
   private static String left(SlotAssessment slot) {
     SlotSample sample = slot.sample();
     Forecast forecast = slot.forecast();

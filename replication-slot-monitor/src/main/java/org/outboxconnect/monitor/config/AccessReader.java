@@ -23,7 +23,9 @@ import org.outboxconnect.storeadmin.StoreAdminException;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * Reads a server's URL, user and password from the configuration. Each call of a {@link Section} method reads one key, and also declares that key's syntax and its text for the reference documentation. The error messages of this class never quote a configured value.
+ * Reads a server's URL, user and password from the configuration. Each call of a {@link Section}
+ * method reads one key, and also declares that key's syntax and its text for the reference
+ * documentation. The error messages of this class never quote a configured value.
  */
 final class AccessReader {
 
@@ -32,7 +34,10 @@ final class AccessReader {
   private static final Pattern SECRET = Pattern.compile("(?i)passw|secret|token|credential|arg$");
 
   /**
-   * Matches the names of the URL parameters that are always checked: TLS settings and secrets. If the URL uses a plugin of the JDBC driver, all other parameters are accepted unchecked, because the monitor does not know which parameters the plugin reads. This pattern ensures that secrets and misspelled TLS settings are still rejected in such a URL.
+   * Matches the names of the URL parameters that are always checked: TLS settings and secrets. If
+   * the URL uses a plugin of the JDBC driver, all other parameters are accepted unchecked, because
+   * the monitor does not know which parameters the plugin reads. This pattern ensures that secrets
+   * and misspelled TLS settings are still rejected in such a URL.
    */
   private static final Pattern NOT_FOR_PLUGIN =
       Pattern.compile("(?i)^s+l|(password|secret|token)$");
@@ -110,7 +115,9 @@ final class AccessReader {
   }
 
   /**
-   * Rejects a malformed URL, and parameters that are unknown or may contain a secret. These checks cannot be left to the JDBC driver. If the driver cannot parse a URL, its error message quotes that URL with any secret in it. The driver also silently ignores a misspelled parameter.
+   * Rejects a malformed URL, and parameters that are unknown or may contain a secret. These checks
+   * cannot be left to the JDBC driver. If the driver cannot parse a URL, its error message quotes
+   * that URL with any secret in it. The driver also silently ignores a misspelled parameter.
    */
   private static void requireUsable(DatabaseUrl database, boolean quoteNames) {
     String url = database.jdbcUrl();

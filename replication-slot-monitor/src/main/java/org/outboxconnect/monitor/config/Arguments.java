@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param url {@code --url}: the database to monitor
  * @param connect {@code --connect}: REST URLs of the workers of one Connect cluster
- * @param connectors {@code --connector}: the names of the connectors to monitor; empty if the monitor is to discover the connectors itself
+ * @param connectors {@code --connector}: the names of the connectors to monitor; empty if the
+ *     monitor is to discover the connectors itself
  */
 public record Arguments(@Nullable String url, List<String> connect, List<String> connectors) {
 
@@ -18,7 +19,8 @@ public record Arguments(@Nullable String url, List<String> connect, List<String>
 
   /**
    * Sets the configuration keys that the options stand for. If the configuration file already has
-   * the list that an option would fill, this method reports a problem instead of merging the option's values into that list.
+   * the list that an option would fill, this method reports a problem instead of merging the
+   * option's values into that list.
    */
   void applyTo(Input input, Map<?, ?> file) {
     if (url != null) {

@@ -11,7 +11,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param interval time between two measurements
  * @param slots slots that have to confirm the position
- * @param prefix the prefix of the logical decoding message that the canary writes to mark the position; if the prefix is empty, the canary writes no message and uses the current end of the WAL as the position
+ * @param prefix the prefix of the logical decoding message that the canary writes to mark the
+ *     position; if the prefix is empty, the canary writes no message and uses the current end of
+ *     the WAL as the position
  * @param kafka how to check that message's arrival in Kafka; null to check only the slot
  */
 public record CanaryConfig(

@@ -21,7 +21,9 @@ import org.outboxconnect.monitor.verdict.Thresholds;
  * order of precedence. A setting's variable is {@code OUTBOX_MONITOR_} followed by its path, such
  * as {@code OUTBOX_MONITOR_SERVERS_0_URL} for {@code servers[0].url}.
  *
- * <p>A setting such as {@code password-file} names a file that contains a secret. The loaded configuration holds only the file's path. The monitor reads the file each time it needs the secret.
+ * <p>A setting such as {@code password-file} names a file that contains a secret. The loaded
+ * configuration holds only the file's path. The monitor reads the file each time it needs the
+ * secret.
  */
 public final class ConfigLoader {
 
@@ -43,7 +45,10 @@ public final class ConfigLoader {
     return load(file, environment, Arguments.NONE, true);
   }
 
-  /** Like {@link #load(Path, Map)}, and also applies the command-line options. If {@code checkFiles} is true, it checks that the secret files are readable, as {@link #check} does. */
+  /**
+   * Like {@link #load(Path, Map)}, and also applies the command-line options. If {@code checkFiles}
+   * is true, it checks that the secret files are readable, as {@link #check} does.
+   */
   public static MonitorConfig load(
       @Nullable Path file, Map<String, String> environment, Arguments options, boolean checkFiles) {
     Input input = new Input(environment, null);
@@ -92,7 +97,9 @@ public final class ConfigLoader {
   }
 
   /**
-   * Lists all configuration keys. There is no separate list of keys, because a key is declared by the call of the {@link Section} method that reads it. This method therefore reads an empty configuration, and collects the keys that those calls declare.
+   * Lists all configuration keys. There is no separate list of keys, because a key is declared by
+   * the call of the {@link Section} method that reads it. This method therefore reads an empty
+   * configuration, and collects the keys that those calls declare.
    */
   static List<Input.Key> catalog() {
     List<Input.Key> keys = new ArrayList<>();

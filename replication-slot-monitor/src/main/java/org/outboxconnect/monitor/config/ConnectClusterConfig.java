@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The monitor's settings for one Kafka Connect cluster.
  *
- * @param name the cluster's unique name, which is the value of the metric label {@code connect_cluster}
+ * @param name the cluster's unique name, which is the value of the metric label {@code
+ *     connect_cluster}
  * @param urls REST interfaces of its workers, tried in order
  * @param login for HTTP basic authentication; null for none
  * @param connectors the connectors that read from slots
@@ -46,7 +47,8 @@ public record ConnectClusterConfig(
    * User of the REST interface.
    *
    * @param user the user name
-   * @param password supplies the password; it is called for each request, so that the password can be rotated without restarting the monitor
+   * @param password supplies the password; it is called for each request, so that the password can
+   *     be rotated without restarting the monitor
    */
   public record Login(String user, Supplier<String> password) {}
 

@@ -25,7 +25,10 @@ public final class Durations {
     return DurationText.parse(text).orElse(null);
   }
 
-  /** Formats a duration in the largest unit that gives a whole number, for example {@code 90s} or {@code 2m}. */
+  /**
+   * Formats a duration in the largest unit that gives a whole number, for example {@code 90s} or
+   * {@code 2m}.
+   */
   static String text(Duration time) {
     return UNITS.entrySet().stream()
         .filter(unit -> time.toMillis() % unit.getValue().toMillis() == 0)

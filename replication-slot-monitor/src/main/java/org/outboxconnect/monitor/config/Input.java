@@ -14,7 +14,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Nearest;
 
-/** Holds the state of one reading of the configuration, such as the environment variables and the problems found so far. Each group of settings is read by a {@link Section}, and all sections share one instance of this class. */
+/**
+ * Holds the state of one reading of the configuration, such as the environment variables and the
+ * problems found so far. Each group of settings is read by a {@link Section}, and all sections
+ * share one instance of this class.
+ */
 final class Input {
 
   static final String PREFIX = "OUTBOX_MONITOR_";
@@ -23,7 +27,8 @@ final class Input {
 
   /**
    * Matches the variables that Kubernetes sets in every pod if a service is named {@code
-   * outbox-monitor}. Their names start with the same prefix as the monitor's own variables, so they are ignored instead of being reported as unknown settings.
+   * outbox-monitor}. Their names start with the same prefix as the monitor's own variables, so they
+   * are ignored instead of being reported as unknown settings.
    */
   private static final Pattern SERVICE_LINK =
       Pattern.compile(
@@ -32,14 +37,21 @@ final class Input {
 
   final Map<String, String> environment;
 
-  /** The values from environment variables and command-line options, which override the YAML file. Each value is stored under the name of its setting's environment variable. */
+  /**
+   * The values from environment variables and command-line options, which override the YAML file.
+   * Each value is stored under the name of its setting's environment variable.
+   */
   final Map<String, Variable> variables = new TreeMap<>();
 
   final Set<String> usedVariables = new HashSet<>();
   final List<ConfigProblem> problems = new ArrayList<>();
   final List<SecretFile<?>> files = new ArrayList<>();
 
-  /** Collects the declaration of every configuration key; null when a real configuration is read. If this list is present, every group of settings is read once, even a group that is not configured, so that no key is missed. */
+  /**
+   * Collects the declaration of every configuration key; null when a real configuration is read. If
+   * this list is present, every group of settings is read once, even a group that is not
+   * configured, so that no key is missed.
+   */
   final @Nullable List<Key> catalog;
 
   /** A value, and the environment variable or command-line option that it came from. */
@@ -57,7 +69,11 @@ final class Input {
     this.catalog = catalog;
   }
 
-  /** Copies the {@code OUTBOX_MONITOR_} environment variables that name one of these keys into {@link #variables}. Any other variable with that prefix is reported as a problem, unless it matches {@link #SERVICE_LINK}. */
+  /**
+   * Copies the {@code OUTBOX_MONITOR_} environment variables that name one of these keys into
+   * {@link #variables}. Any other variable with that prefix is reported as a problem, unless it
+   * matches {@link #SERVICE_LINK}.
+   */
   void readVariables(List<Key> keys) {
     List<String> known =
         keys.stream()
@@ -112,7 +128,10 @@ final class Input {
     }
   }
 
-  /** Prepares a text from the user's configuration for an error message. It shortens the text to one line, and cuts it off where a password may start. */
+  /**
+   * Prepares a text from the user's configuration for an error message. It shortens the text to one
+   * line, and cuts it off where a password may start.
+   */
   static String printable(String text) {
     String line = text.replaceAll("\\P{Print}", "?");
     String start = line.substring(0, Math.min(line.length(), 60));

@@ -11,16 +11,19 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.verdict.Thresholds;
 
 /**
- * All settings of one monitor. The record is immutable. Its settings are valid, and consistent with each other.
+ * All settings of one monitor. The record is immutable. Its settings are valid, and consistent with
+ * each other.
  *
  * @param listen where HTTP is served
  * @param pollInterval time between two polls of a server
- * @param historyDirectory the directory in which the monitor saves each server's WAL history, on which its forecasts are based; null if the history is not kept across restarts
+ * @param historyDirectory the directory in which the monitor saves each server's WAL history, on
+ *     which its forecasts are based; null if the history is not kept across restarts
  * @param thresholds the thresholds at which the monitor raises findings
  * @param servers the servers to monitor; at least one, with distinct names
  * @param connectClusters the Kafka Connect clusters whose connectors read the monitored slots
  * @param webhooks where alerts go
- * @param externalUrl the URL at which people reach the monitor; alerts use it to link to the runbooks that the monitor serves
+ * @param externalUrl the URL at which people reach the monitor; alerts use it to link to the
+ *     runbooks that the monitor serves
  */
 public record MonitorConfig(
     Listen listen,
@@ -68,7 +71,9 @@ public record MonitorConfig(
   public record Listen(String host, int port) {
 
     /**
-     * Returns the URL of this address. A wildcard address such as {@code 0.0.0.0} is replaced by the machine's name from the environment variable HOSTNAME, or by {@code localhost} if that variable is unset. This method makes no DNS lookup.
+     * Returns the URL of this address. A wildcard address such as {@code 0.0.0.0} is replaced by
+     * the machine's name from the environment variable HOSTNAME, or by {@code localhost} if that
+     * variable is unset. This method makes no DNS lookup.
      */
     URI url() {
       String name =

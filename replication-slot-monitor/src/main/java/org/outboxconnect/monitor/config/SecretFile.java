@@ -10,8 +10,8 @@ import java.util.function.Supplier;
 import org.outboxconnect.monitor.file.FileTrouble;
 
 /**
- * Supplies a secret that is stored in a file. The file is read on each use, so that the secret can be rotated without restarting the monitor. One trailing
- * line break is ignored.
+ * Supplies a secret that is stored in a file. The file is read on each use, so that the secret can
+ * be rotated without restarting the monitor. One trailing line break is ignored.
  *
  * @param setting the setting that names the file
  * @param <T> the parsed type

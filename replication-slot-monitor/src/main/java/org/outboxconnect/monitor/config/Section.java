@@ -17,7 +17,11 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Nearest;
 
 /**
- * Reads one group of settings, such as {@code thresholds}, from the YAML file and the environment variables. The call that reads a key also declares that key, with its syntax, default, description and environment variable. A key in the file that the monitor's code never reads is reported as unknown. An invalid value is reported and replaced by a placeholder value, so that reading can continue and find all problems at once.
+ * Reads one group of settings, such as {@code thresholds}, from the YAML file and the environment
+ * variables. The call that reads a key also declares that key, with its syntax, default,
+ * description and environment variable. A key in the file that the monitor's code never reads is
+ * reported as unknown. An invalid value is reported and replaced by a placeholder value, so that
+ * reading can continue and find all problems at once.
  */
 final class Section {
 
@@ -64,7 +68,10 @@ final class Section {
     return input.environment;
   }
 
-  /** Returns whether the YAML file or an environment variable sets the key, or a setting that is nested in the key. */
+  /**
+   * Returns whether the YAML file or an environment variable sets the key, or a setting that is
+   * nested in the key.
+   */
   boolean has(String key) {
     return tree.containsKey(key) || hasVariables(variable(key));
   }
@@ -96,7 +103,10 @@ final class Section {
     return parse(key, tree.containsKey(key) ? tree.get(key) : fallback, syntax);
   }
 
-  /** Reads a list of values. {@code fallback} is the default list. If it is null, the key has no default, and the user must set at least one value. */
+  /**
+   * Reads a list of values. {@code fallback} is the default list. If it is null, the key has no
+   * default, and the user must set at least one value.
+   */
   <T> List<T> values(
       String key, ValueSyntax<T> syntax, @Nullable List<String> fallback, String description) {
     String shown = fallback == null ? "required" : "`" + fallback + "`";
@@ -111,8 +121,9 @@ final class Section {
   }
 
   /**
-   * Reads a secret that is given either directly, for example in the key {@code password}, or in a file that a second key names, for example {@code password-file}. An environment variable for either key
-   * overrides both keys in the YAML file.
+   * Reads a secret that is given either directly, for example in the key {@code password}, or in a
+   * file that a second key names, for example {@code password-file}. An environment variable for
+   * either key overrides both keys in the YAML file.
    */
   <T> @Nullable Supplier<T> secret(String key, ValueSyntax<T> syntax, String description) {
     String fileKey = key + "-file";
@@ -184,7 +195,9 @@ final class Section {
   }
 
   /**
-   * Returns the items of a list in the YAML file, followed by an empty item for each further list index that occurs only in the names of environment variables. Those variables supply the item's values when the item is read.
+   * Returns the items of a list in the YAML file, followed by an empty item for each further list
+   * index that occurs only in the names of environment variables. Those variables supply the item's
+   * values when the item is read.
    */
   private List<?> items(String key) {
     Object node = tree.get(key);
@@ -212,7 +225,8 @@ final class Section {
   }
 
   /**
-   * Reports a problem if {@code low} exceeds {@code high}. The problem is reported for {@code lowKey} if the user has set that key, and for {@code highKey} if {@code low} is only a default.
+   * Reports a problem if {@code low} exceeds {@code high}. The problem is reported for {@code
+   * lowKey} if the user has set that key, and for {@code highKey} if {@code low} is only a default.
    */
   <T extends Comparable<T>> void requireOrder(String lowKey, T low, String highKey, T high) {
     if (isValid(lowKey) && isValid(highKey) && low.compareTo(high) > 0) {
@@ -266,7 +280,8 @@ final class Section {
   }
 
   /**
-   * Whether a YAML node has no content. The empty string counts as no content, because that is the value of a key whose nested lines are all commented out.
+   * Whether a YAML node has no content. The empty string counts as no content, because that is the
+   * value of a key whose nested lines are all commented out.
    */
   static boolean isEmpty(@Nullable Object node) {
     return node == null || node.equals("") || node.equals(List.of());

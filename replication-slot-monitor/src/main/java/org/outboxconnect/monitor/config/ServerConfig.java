@@ -8,7 +8,9 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
 import org.outboxconnect.monitor.watch.ServerAccess;
 
 /**
- * The settings of one database that the monitor connects to. Through this connection, the monitor sees the slots of the whole database server, but only the outboxes of this database. Each database of a server therefore needs its own entry in the configuration.
+ * The settings of one database that the monitor connects to. Through this connection, the monitor
+ * sees the slots of the whole database server, but only the outboxes of this database. Each
+ * database of a server therefore needs its own entry in the configuration.
  *
  * @param name the entry's unique name, which is the value of the metric label {@code server}
  * @param access the database's URL, user and password
@@ -16,7 +18,8 @@ import org.outboxconnect.monitor.watch.ServerAccess;
  * @param outboxes outboxes in this database
  * @param limits limits that the server cannot report through SQL, such as the size of its WAL
  *     volume
- * @param walDirectoryInterval time between two measurements of the WAL directory; such a measurement costs more than all the monitor's other queries
+ * @param walDirectoryInterval time between two measurements of the WAL directory; such a
+ *     measurement costs more than all the monitor's other queries
  * @param canary the canary's settings; null to turn it off
  */
 public record ServerConfig(

@@ -11,7 +11,8 @@ import org.outboxconnect.monitor.watch.OutboxMode;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
- * Reads the configuration keys below {@code servers}. Each call of a {@link Section} method reads one key, and also declares that key's syntax and its text for the reference documentation.
+ * Reads the configuration keys below {@code servers}. Each call of a {@link Section} method reads
+ * one key, and also declares that key's syntax and its text for the reference documentation.
  */
 final class ServerReader {
 

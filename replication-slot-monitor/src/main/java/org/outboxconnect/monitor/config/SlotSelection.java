@@ -7,7 +7,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Selects the slots of a server that the monitor shows. A slot that is listed in {@code expected} is always shown. Any other slot is shown if a pattern in {@code include} matches its whole name, and no pattern in {@code exclude} does.
+ * Selects the slots of a server that the monitor shows. A slot that is listed in {@code expected}
+ * is always shown. Any other slot is shown if a pattern in {@code include} matches its whole name,
+ * and no pattern in {@code exclude} does.
  *
  * @param include patterns in which {@code *} stands for any characters
  * @param exclude patterns of the same form

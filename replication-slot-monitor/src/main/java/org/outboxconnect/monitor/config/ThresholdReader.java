@@ -6,7 +6,8 @@ import java.util.List;
 import org.outboxconnect.monitor.verdict.Thresholds;
 
 /**
- * Reads the configuration keys below {@code thresholds}. Each call of {@link Section#value} reads one key, and also declares that key's syntax and its text for the reference documentation.
+ * Reads the configuration keys below {@code thresholds}. Each call of {@link Section#value} reads
+ * one key, and also declares that key's syntax and its text for the reference documentation.
  */
 final class ThresholdReader {
 

@@ -22,8 +22,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param expected describes the valid values in errors and in the reference documentation, for
  *     example {@code a duration}
- * @param parser converts the setting's text to a value; it returns null for an invalid text, and never throws
- * @param placeholder the value that is used in place of an invalid value, so that the rest of the configuration can still be read and checked
+ * @param parser converts the setting's text to a value; it returns null for an invalid text, and
+ *     never throws
+ * @param placeholder the value that is used in place of an invalid value, so that the rest of the
+ *     configuration can still be read and checked
  * @param secret whether the value may contain a secret; such a value is never quoted in an error,
  *     and its surrounding whitespace is kept
  * @param <T> the parsed type

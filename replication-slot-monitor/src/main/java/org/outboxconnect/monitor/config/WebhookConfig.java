@@ -9,7 +9,8 @@ import org.outboxconnect.monitor.verdict.Severity;
  * Where alerts are posted.
  *
  * @param name the webhook's unique name in logs and metrics
- * @param url supplies the webhook's URL, and is called for each request; the URL is treated as a secret, because it often contains a token
+ * @param url supplies the webhook's URL, and is called for each request; the URL is treated as a
+ *     secret, because it often contains a token
  * @param format the format of the request body
  * @param minimum the lowest severity that is sent
  * @param repeatInterval after how long an alert that persists is sent again
@@ -30,9 +31,14 @@ public record WebhookConfig(
     this(name, url, format, minimum, repeatInterval, HeadroomMode.AUTO);
   }
 
-  /** Decides when a webhook receives the headroom alerts. The Prometheus alerting rules raise the same alerts from the monitor's metrics. */
+  /**
+   * Decides when a webhook receives the headroom alerts. The Prometheus alerting rules raise the
+   * same alerts from the monitor's metrics.
+   */
   public enum HeadroomMode {
-    /** The webhook receives new headroom alerts only while nothing scrapes the monitor's metrics. */
+    /**
+     * The webhook receives new headroom alerts only while nothing scrapes the monitor's metrics.
+     */
     AUTO,
     ALWAYS,
     NEVER
@@ -40,9 +46,15 @@ public record WebhookConfig(
 
   /** Format of the body. */
   public enum Format {
-    /** A JSON object with the alert and the full status of its slot or outbox. The status has the same form as in the monitor's endpoint {@code /api/v1/slots}. */
+    /**
+     * A JSON object with the alert and the full status of its slot or outbox. The status has the
+     * same form as in the monitor's endpoint {@code /api/v1/slots}.
+     */
     JSON,
-    /** A JSON object with the field {@code text}, which is the format that Slack, Mattermost and other chat services accept. */
+    /**
+     * A JSON object with the field {@code text}, which is the format that Slack, Mattermost and
+     * other chat services accept.
+     */
     SLACK
   }
 }

@@ -29,7 +29,9 @@ import org.snakeyaml.engine.v2.nodes.Tag;
 import org.snakeyaml.engine.v2.schema.FailsafeSchema;
 
 /**
- * Reads a YAML file into maps, lists and strings, within limits on size and depth. YAML aliases are rejected because they can expand without bound. Anchors and tags are rejected too, because an apparent anchor or tag is usually an unquoted password that starts with {@code &} or {@code !}.
+ * Reads a YAML file into maps, lists and strings, within limits on size and depth. YAML aliases are
+ * rejected because they can expand without bound. Anchors and tags are rejected too, because an
+ * apparent anchor or tag is usually an unquoted password that starts with {@code &} or {@code !}.
  */
 final class YamlFile {
 

@@ -34,8 +34,8 @@ import org.outboxconnect.monitor.status.ConnectorStatus;
 import org.outboxconnect.monitor.thread.SmallThreads;
 
 /**
- * Polls the connectors of one Kafka Connect cluster. The requests run on a separate thread, so that a worker that hangs does not delay the monitor's polls of the databases.
- * Thread-safe.
+ * Polls the connectors of one Kafka Connect cluster. The requests run on a separate thread, so that
+ * a worker that hangs does not delay the monitor's polls of the databases. Thread-safe.
  */
 final class ClusterWatch implements AutoCloseable {
 
@@ -62,7 +62,9 @@ final class ClusterWatch implements AutoCloseable {
    *
    * @param slot the connector's slot as named in the monitor's configuration; if that names none,
    *     the slot from the connector's own settings
-   * @param earlierOffset the connector's offset from an earlier poll, which is used only for display; it is set only if this poll did not request the offset, because {@link OffsetSchedule} found that no request was due
+   * @param earlierOffset the connector's offset from an earlier poll, which is used only for
+   *     display; it is set only if this poll did not request the offset, because {@link
+   *     OffsetSchedule} found that no request was due
    * @param isAbsent whether the cluster has no connector of this name
    * @param started {@link System#nanoTime} before the first request
    * @param ended {@link System#nanoTime} after the last request
@@ -77,7 +79,8 @@ final class ClusterWatch implements AutoCloseable {
       long ended) {
 
     /**
-     * Returns the connector's state as it is displayed to users. If this poll did not request the connector's offset, the offset from an earlier poll is filled in.
+     * Returns the connector's state as it is displayed to users. If this poll did not request the
+     * connector's offset, the offset from an earlier poll is filled in.
      */
     Reading<ConnectSample> shown() {
       Lsn offset = earlierOffset;
@@ -118,8 +121,9 @@ final class ClusterWatch implements AutoCloseable {
   }
 
   /**
-   * Stores the newest sample of a database server, which is the data that one poll has read from that server. The next poll of that server's connectors
-   * compares their offsets with the slots in this sample.
+   * Stores the newest sample of a database server, which is the data that one poll has read from
+   * that server. The next poll of that server's connectors compares their offsets with the slots in
+   * this sample.
    */
   void compareWith(String server, ServerSample sample) {
     matches.see(server, sample);
@@ -162,7 +166,9 @@ final class ClusterWatch implements AutoCloseable {
       found = Discovery.of(listing, config, matches);
     }
     worker = probe.url();
-    // Replace the list of watched connectors, unless all of them have been deleted and no other connector was found. In that case the old list stays, so that the monitor's advice can name the deleted connectors.
+    // Replace the list of watched connectors, unless all of them have been deleted and no other
+    // connector was found. In that case the old list stays, so that the monitor's advice can name
+    // the deleted connectors.
     if (!found.foundNone() || watched.connectors().isEmpty()) {
       watched = found;
     }
@@ -236,7 +242,10 @@ final class ClusterWatch implements AutoCloseable {
     }
   }
 
-  /** Returns the newest result of each connector of a server. Results that are older than {@code maxAge} are left out. */
+  /**
+   * Returns the newest result of each connector of a server. Results that are older than {@code
+   * maxAge} are left out.
+   */
   Stream<Result> results(String server) {
     return connectors(server)
         .flatMap(connector -> Stream.ofNullable(results.get(connector.name())))

@@ -37,7 +37,8 @@ public final class ConnectClusters implements AutoCloseable {
             new LinkedBlockingQueue<>(),
             new SmallThreads("outbox-monitor-connect"),
             new ThreadPoolExecutor
-                // This policy silently drops the tasks that the HttpClient still submits to the executor shortly after close().
+                // This policy silently drops the tasks that the HttpClient still submits to the
+                // executor shortly after close().
                 .DiscardPolicy());
     if (configs.isEmpty()) {
       // No cluster is configured, so do not create an HttpClient. It would start a thread at once,

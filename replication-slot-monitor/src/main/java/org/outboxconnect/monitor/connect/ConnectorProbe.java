@@ -49,7 +49,12 @@ final class ConnectorProbe {
   /**
    * Polls one connector.
    *
-   * <p>This method requests the configuration first. A worker that has lost contact with its Connect group would still return a stale status, but it cannot serve the configuration. The first request therefore makes the REST client fail over to another worker before the status is requested. The offsets are requested after the configuration and the status, so that they are newer than the slot's position, which the monitor has read from the database before this call. With older offsets, the slot could wrongly appear to be ahead of the connector.
+   * <p>This method requests the configuration first. A worker that has lost contact with its
+   * Connect group would still return a stale status, but it cannot serve the configuration. The
+   * first request therefore makes the REST client fail over to another worker before the status is
+   * requested. The offsets are requested after the configuration and the status, so that they are
+   * newer than the slot's position, which the monitor has read from the database before this call.
+   * With older offsets, the slot could wrongly appear to be ahead of the connector.
    */
   Reading<ConnectSample> read(String connector) {
     return read(connector, true);
@@ -93,7 +98,11 @@ final class ConnectorProbe {
         && tasks.stream().allMatch(task -> task.state().equals(ConnectSample.RUNNING));
   }
 
-  /** Requests the offset that Kafka Connect has stored for the connector, which is the highest LSN that the connector may confirm to its slot. The result is empty if the offset is unknown, or if the connector does not confirm its slot according to its offsets. */
+  /**
+   * Requests the offset that Kafka Connect has stored for the connector, which is the highest LSN
+   * that the connector may confirm to its slot. The result is empty if the offset is unknown, or if
+   * the connector does not confirm its slot according to its offsets.
+   */
   Optional<Lsn> committed(String connector, ConnectorSettings settings, TimeLeft time) {
     return settings.confirmsByOffsets()
         ? get(path(connector) + "/offsets", time).value().flatMap(settings::committed)
@@ -101,7 +110,9 @@ final class ConnectorProbe {
   }
 
   /**
-   * Requests the list of all connectors, and returns whether the connector is missing from it. Requesting the connector itself would not be enough, because an HTTP 404 can also mean that the cluster's URL is wrong.
+   * Requests the list of all connectors, and returns whether the connector is missing from it.
+   * Requesting the connector itself would not be enough, because an HTTP 404 can also mean that the
+   * cluster's URL is wrong.
    */
   boolean isAbsent(String connector) {
     Reading<Json> fresh = get(LISTING, TimeLeft.of(TIMEOUT));

@@ -10,7 +10,10 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.monitor.sample.Capture;
 import org.outboxconnect.monitor.sample.Lsn;
 
-/** The part of a connector's configuration that the monitor needs. None of the settings in this record holds a secret. */
+/**
+ * The part of a connector's configuration that the monitor needs. None of the settings in this
+ * record holds a secret.
+ */
 record ConnectorSettings(ConnectorModel model) {
 
   static final ConnectorSettings UNKNOWN = new ConnectorSettings(Json.EMPTY);
@@ -45,7 +48,8 @@ record ConnectorSettings(ConnectorModel model) {
   }
 
   /**
-   * Whether both connectors name the same slot, host and port, compared as text. The setting {@code connector.class} is ignored, because connectors of different classes compete for a slot too.
+   * Whether both connectors name the same slot, host and port, compared as text. The setting {@code
+   * connector.class} is ignored, because connectors of different classes compete for a slot too.
    */
   boolean hasSameSlotAs(ConnectorSettings other) {
     return !model.slot().isEmpty()
@@ -55,7 +59,9 @@ record ConnectorSettings(ConnectorModel model) {
 
   /**
    * Whether the connector confirms to its slot only the LSNs that Connect has stored as offsets.
-   * This holds for {@code OutboxCdcSource}, and for Debezium with the default values of {@code lsn.flush.mode} and {@code flush.lsn.source}. With other values, the slot does not follow the offsets, and may be ahead of them.
+   * This holds for {@code OutboxCdcSource}, and for Debezium with the default values of {@code
+   * lsn.flush.mode} and {@code flush.lsn.source}. With other values, the slot does not follow the
+   * offsets, and may be ahead of them.
    */
   boolean confirmsByOffsets() {
     return model.kind() == ConnectorModel.Kind.CDC
@@ -64,16 +70,21 @@ record ConnectorSettings(ConnectorModel model) {
             && !model.setting("flush.lsn.source", "true").equalsIgnoreCase("false"));
   }
 
-  /** Extracts the connector's stored offset from the response of Kafka Connect's {@code /offsets} endpoint. That offset is the highest LSN that the connector may confirm to its slot. */
+  /**
+   * Extracts the connector's stored offset from the response of Kafka Connect's {@code /offsets}
+   * endpoint. That offset is the highest LSN that the connector may confirm to its slot.
+   */
   Optional<Lsn> committed(Json response) {
     List<Json> partitions = response.get("offsets").elements();
     return partitions.stream()
         .filter(
             each ->
                 model.resumesFrom(each.get("partition").get("server").text(), partitions.size()))
-        // Prefer lsn_commit, the LSN of the newest commit that the connector has read. Before the first commit, use lsn_proc, the LSN of the newest change.
+        // Prefer lsn_commit, the LSN of the newest commit that the connector has read. Before the
+        // first commit, use lsn_proc, the LSN of the newest change.
         .flatMap(each -> Stream.of("lsn_commit", "lsn_proc").map(each.get("offset")::number))
-        // Skip 0, which is not a WAL position. A missing field reads as 0, and OutboxCdcSource also stores 0 as the offset of the first fallback rows that it publishes.
+        // Skip 0, which is not a WAL position. A missing field reads as 0, and OutboxCdcSource also
+        // stores 0 as the offset of the first fallback rows that it publishes.
         .filter(lsn -> lsn > 0)
         .findFirst()
         .map(Lsn::new);

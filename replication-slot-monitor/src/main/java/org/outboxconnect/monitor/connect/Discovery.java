@@ -21,7 +21,11 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
 
 /**
  * The connectors of a Connect cluster that were found to read the monitored databases. A connector
- * belongs to a database only if its settings name the same host, port and database. A matching slot name or placeholder, such as {@code ${env:DB_HOST}}, is not enough, because other services on a shared cluster use the same slot names and placeholders. As an exception, {@link OffsetMatches} can identify the connector of a one-table setup by comparing the connector's offset with the server's WAL positions.
+ * belongs to a database only if its settings name the same host, port and database. A matching slot
+ * name or placeholder, such as {@code ${env:DB_HOST}}, is not enough, because other services on a
+ * shared cluster use the same slot names and placeholders. As an exception, {@link OffsetMatches}
+ * can identify the connector of a one-table setup by comparing the connector's offset with the
+ * server's WAL positions.
  *
  * @param connectors the connectors that certainly belong to a monitored database
  * @param problem why the list may be incomplete; null if it is complete

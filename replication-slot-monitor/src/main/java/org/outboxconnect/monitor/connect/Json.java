@@ -17,8 +17,9 @@ import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
 
 /**
- * A response of Kafka Connect's REST API, parsed into a JSON tree of limited size and depth. The tree keeps only the scalar fields that the monitor uses,
- * so it never holds a password or stack trace. A missing node behaves like an empty one.
+ * A response of Kafka Connect's REST API, parsed into a JSON tree of limited size and depth. The
+ * tree keeps only the scalar fields that the monitor uses, so it never holds a password or stack
+ * trace. A missing node behaves like an empty one.
  *
  * @param text the value of a scalar; null for an object or an array
  * @param fields the fields of an object, or the elements of an array by index
@@ -27,7 +28,10 @@ record Json(@Nullable String text, Map<String, Json> fields) {
 
   static final Json EMPTY = new Json(null, Map.of());
 
-  /** The name of the field that holds a stack trace. The tree does not keep the trace itself, but only a one-line description of the failure's cause. */
+  /**
+   * The name of the field that holds a stack trace. The tree does not keep the trace itself, but
+   * only a one-line description of the failure's cause.
+   */
   static final String TRACE = "trace";
 
   private static final JsonFactory FACTORY = new JsonFactory();
@@ -36,7 +40,10 @@ record Json(@Nullable String text, Map<String, Json> fields) {
   private static final int MAX_DEPTH = 4;
   private static final int MAX_NODES = 50_000;
 
-  /** Parses a response that must be an object. If parsing fails, the error message never quotes the response. */
+  /**
+   * Parses a response that must be an object. If parsing fails, the error message never quotes the
+   * response.
+   */
   static Reading<Json> parse(Reading<byte[]> response) {
     if (response instanceof Reading.Unknown<byte[]> unknown) {
       return Reading.unknown(unknown.reason(), unknown.detail());
@@ -86,7 +93,10 @@ record Json(@Nullable String text, Map<String, Json> fields) {
     return requireNonNullElse(get(name).text, fallback);
   }
 
-  /** Returns the value of a field as a number. The result is 0 if the field is missing or is not a non-negative integer. */
+  /**
+   * Returns the value of a field as a number. The result is 0 if the field is missing or is not a
+   * non-negative integer.
+   */
   long number(String name) {
     String digits = text(name, "");
     return digits.matches("\\d{1,18}") ? Long.parseLong(digits) : 0;

@@ -14,9 +14,12 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.StandaloneTable;
 
 /**
- * Identifies the connector of a one-table setup when the connector's settings do not show which database it reads. That happens if the settings contain placeholders, or use a different host name than the monitor does. This class matches a connector to
- * a server if the connector's offset lies between the slot's confirmed LSN and the end of that
- * server's WAL. The offset of a connector that reads another server is unrelated to these LSNs. A match is remembered, because a later fault can remove the slot or the offset, and the comparison could then not be repeated.
+ * Identifies the connector of a one-table setup when the connector's settings do not show which
+ * database it reads. That happens if the settings contain placeholders, or use a different host
+ * name than the monitor does. This class matches a connector to a server if the connector's offset
+ * lies between the slot's confirmed LSN and the end of that server's WAL. The offset of a connector
+ * that reads another server is unrelated to these LSNs. A match is remembered, because a later
+ * fault can remove the slot or the offset, and the comparison could then not be repeated.
  *
  * <p>Any thread may call {@link #see}. The other methods are for the thread that polls the cluster.
  */
@@ -26,7 +29,9 @@ final class OffsetMatches {
   private final Set<Match> matches = new HashSet<>();
 
   /**
-   * A connector that was matched to a server. {@code target} holds the host, port, database and slot from the connector's settings, so the match stops applying if one of these settings changes.
+   * A connector that was matched to a server. {@code target} holds the host, port, database and
+   * slot from the connector's settings, so the match stops applying if one of these settings
+   * changes.
    */
   private record Match(String server, String connector, List<String> target) {
     Match(String server, String connector, ConnectorModel settings) {
@@ -42,7 +47,9 @@ final class OffsetMatches {
   }
 
   /**
-   * Records the newest sample of a server, which is the data that one poll has read from that server. {@link #search} compares the sample with the connectors' offsets. The sample must have been taken before those offsets are read.
+   * Records the newest sample of a server, which is the data that one poll has read from that
+   * server. {@link #search} compares the sample with the connectors' offsets. The sample must have
+   * been taken before those offsets are read.
    */
   void see(String server, ServerSample sample) {
     samples.put(server, sample);
@@ -53,7 +60,9 @@ final class OffsetMatches {
   }
 
   /**
-   * Looks for the connector of each slot whose connector is not known yet. If the offsets of several connectors lie between a slot's confirmed LSN and the end of the WAL, none of these connectors is accepted.
+   * Looks for the connector of each slot whose connector is not known yet. If the offsets of
+   * several connectors lie between a slot's confirmed LSN and the end of the WAL, none of these
+   * connectors is accepted.
    *
    * @param known the connectors that are already identified
    * @return whether there is a new match

@@ -14,8 +14,10 @@ import org.outboxconnect.monitor.sample.SlotSample;
  * rarely, because each request makes the Connect worker write several complete configurations to
  * its log.
  *
- * <p>An offset "fits" its slot if it lies between the slot's confirmed LSN and the end of WAL. Once the offset fits, it keeps fitting while the same connection reads that slot, so frequent requests are unnecessary. Until that connection ends, nobody else can recreate or advance the slot, or change the connector's offsets. Not
- * thread-safe.
+ * <p>An offset "fits" its slot if it lies between the slot's confirmed LSN and the end of WAL. Once
+ * the offset fits, it keeps fitting while the same connection reads that slot, so frequent requests
+ * are unnecessary. Until that connection ends, nobody else can recreate or advance the slot, or
+ * change the connector's offsets. Not thread-safe.
  */
 final class OffsetSchedule {
 
@@ -23,7 +25,9 @@ final class OffsetSchedule {
 
   /**
    * How long the offsets are requested at every poll after a new connection has started to read the
-   * slot. The connection may belong to a program other than the connector. The monitor can detect such a program only when the program confirms an LSN, and so advances the slot past the connector's offset.
+   * slot. The connection may belong to a program other than the connector. The monitor can detect
+   * such a program only when the program confirms an LSN, and so advances the slot past the
+   * connector's offset.
    */
   private static final Duration PROBATION = Duration.ofMinutes(2);
 
@@ -48,7 +52,10 @@ final class OffsetSchedule {
    */
   private record Match(Reader reader, Instant since, Instant at) {}
 
-  /** Whether the connector's offsets must be requested at this poll. {@code sample} is the data that the poll has just read from the database server. */
+  /**
+   * Whether the connector's offsets must be requested at this poll. {@code sample} is the data that
+   * the poll has just read from the database server.
+   */
   boolean isDue(ServerSample sample, String slot) {
     Match last = match;
     if (last == null || !Reader.of(sample, slot).equals(Optional.of(last.reader()))) {
@@ -60,7 +67,8 @@ final class OffsetSchedule {
   }
 
   /**
-   * Records whether the connector's offset fits its slot in the sample. The offset was requested after the sample was taken.
+   * Records whether the connector's offset fits its slot in the sample. The offset was requested
+   * after the sample was taken.
    *
    * @param offset null if the request has failed, or the connector has no offset
    */

@@ -7,7 +7,10 @@ import org.outboxconnect.contract.internal.Backoff;
 import org.outboxconnect.monitor.config.ConnectClusterConfig.Restart;
 import org.outboxconnect.monitor.sample.ConnectSample;
 
-/** Decides when to restart one failed Kafka Connect task. The backoff before a restart doubles with each attempt. Not thread-safe. */
+/**
+ * Decides when to restart one failed Kafka Connect task. The backoff before a restart doubles with
+ * each attempt. Not thread-safe.
+ */
 final class RestartPlan {
 
   private final Restart policy;
@@ -22,7 +25,10 @@ final class RestartPlan {
     WAIT,
     /** Restart the task, then call {@link RestartPlan#restarted}. */
     RESTART,
-    /** Stop restarting the task, because all attempts are used up. This step is returned only once, and later polls of the failed task return {@link #WAIT}. */
+    /**
+     * Stop restarting the task, because all attempts are used up. This step is returned only once,
+     * and later polls of the failed task return {@link #WAIT}.
+     */
     GIVE_UP
   }
 

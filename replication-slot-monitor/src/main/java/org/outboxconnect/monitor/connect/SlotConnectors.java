@@ -19,10 +19,15 @@ import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.verdict.SlotAssessment;
 import org.outboxconnect.monitor.verdict.Verdict;
 
-/** Polls the Kafka Connect connectors that read from one database server, and restarts their failed tasks. Only the thread that polls that server may use this class. */
+/**
+ * Polls the Kafka Connect connectors that read from one database server, and restarts their failed
+ * tasks. Only the thread that polls that server may use this class.
+ */
 public final class SlotConnectors {
 
-  /** How long a poll waits for Kafka Connect. If the response takes longer, the next poll uses it. */
+  /**
+   * How long a poll waits for Kafka Connect. If the response takes longer, the next poll uses it.
+   */
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
   private final String server;
@@ -42,7 +47,10 @@ public final class SlotConnectors {
   }
 
   /**
-   * Polls the connectors like {@link #read()}. This method first gives each {@link ClusterWatch} the sample, which is the data that was just read from the database server. If a connector's settings do not show its database, the {@code ClusterWatch} can then identify the connector by comparing its offset with the slots in the sample.
+   * Polls the connectors like {@link #read()}. This method first gives each {@link ClusterWatch}
+   * the sample, which is the data that was just read from the database server. If a connector's
+   * settings do not show its database, the {@code ClusterWatch} can then identify the connector by
+   * comparing its offset with the slots in the sample.
    */
   public Map<String, ConnectSample> read(ServerSample sample) {
     clusters.forEach(cluster -> cluster.compareWith(server, sample));
@@ -52,7 +60,10 @@ public final class SlotConnectors {
   /**
    * Polls the connectors, and waits at most three seconds.
    *
-   * @return the polled state of each connector, by slot name. A state that is more than three poll intervals old is left out. A state that was requested before this call is returned without the connector's offset, because the slot may have advanced since then, and would wrongly appear to be ahead of that offset.
+   * @return the polled state of each connector, by slot name. A state that is more than three poll
+   *     intervals old is left out. A state that was requested before this call is returned without
+   *     the connector's offset, because the slot may have advanced since then, and would wrongly
+   *     appear to be ahead of that offset.
    */
   public Map<String, ConnectSample> read() {
     slotsRead = System.nanoTime();
@@ -92,9 +103,11 @@ public final class SlotConnectors {
   }
 
   /**
-   * Restarts the connectors' failed tasks if restarts are enabled, the backoff has passed, and a restart cannot skip events.
+   * Restarts the connectors' failed tasks if restarts are enabled, the backoff has passed, and a
+   * restart cannot skip events.
    *
-   * @param slots the monitor's assessment of each slot in the newest poll, which shows whether a restart could skip events
+   * @param slots the monitor's assessment of each slot in the newest poll, which shows whether a
+   *     restart could skip events
    */
   public void judged(List<SlotAssessment> slots) {
     for (ClusterWatch cluster : clusters) {

@@ -17,7 +17,9 @@ import org.outboxconnect.monitor.sample.Reading;
 
 /**
  * Restarts the failed tasks of one cluster, with exponential backoff and a limit on consecutive
- * attempts. A task is never restarted if its slot is lost, missing or ahead of the connector's offsets. After a restart, such a task would resume at a later LSN and silently skip events. If the task stays failed, operators can see the problem.
+ * attempts. A task is never restarted if its slot is lost, missing or ahead of the connector's
+ * offsets. After a restart, such a task would resume at a later LSN and silently skip events. If
+ * the task stays failed, operators can see the problem.
  *
  * <p>Not thread-safe, except for {@link #restarts}.
  */
@@ -38,7 +40,10 @@ final class TaskRestarter {
     this.rest = rest;
   }
 
-  /** Returns how many restarts of this connector's tasks Kafka Connect has accepted since the monitor started. */
+  /**
+   * Returns how many restarts of this connector's tasks Kafka Connect has accepted since the
+   * monitor started.
+   */
   long restarts(String connector) {
     return restarts.getOrDefault(connector, 0L);
   }

@@ -18,8 +18,9 @@ import org.outboxconnect.monitor.sample.ConnectSample.Task;
  * scheduled.rebalance.max.delay.ms}, five minutes by default. This class therefore queries the
  * worker directly.
  *
- * <p>A worker that does not respond counts as dead only if it is in the monitor's configuration or has responded before. Any other worker may be alive, but advertise an address that the monitor cannot reach. Not
- * thread-safe.
+ * <p>A worker that does not respond counts as dead only if it is in the monitor's configuration or
+ * has responded before. Any other worker may be alive, but advertise an address that the monitor
+ * cannot reach. Not thread-safe.
  */
 final class WorkerLiveness {
 

@@ -23,9 +23,12 @@ import org.outboxconnect.monitor.thread.SmallThreads;
 /**
  * Serves the status page, metrics, JSON and health checks over HTTP. Every response is built from
  * the results of the latest polls, which the {@link StatusBoard} supplies, so no request queries a
- * database. Thread-safe. The server starts in two steps: {@link #bind} reserves the address, and {@link #serve} starts to answer requests. {@link #close} stops the server.
+ * database. Thread-safe. The server starts in two steps: {@link #bind} reserves the address, and
+ * {@link #serve} starts to answer requests. {@link #close} stops the server.
  *
- * <p>The server has no authentication or encryption. Its responses contain names and measurements, but never table rows or secrets. If the names and measurements must be protected, put a proxy in front of the server.
+ * <p>The server has no authentication or encryption. Its responses contain names and measurements,
+ * but never table rows or secrets. If the names and measurements must be protected, put a proxy in
+ * front of the server.
  */
 public final class MonitorServer implements AutoCloseable {
 
@@ -76,7 +79,8 @@ public final class MonitorServer implements AutoCloseable {
   }
 
   /**
-   * Starts to answer requests, and registers the metrics that are computed from the board's status. Call this method only once.
+   * Starts to answer requests, and registers the metrics that are computed from the board's status.
+   * Call this method only once.
    *
    * @param board supplies the status for each request
    * @param alive whether the monitor is polling; called for each request
@@ -137,7 +141,10 @@ public final class MonitorServer implements AutoCloseable {
     return new Response(Response.OK, Response.JSON, out -> StatusJson.writeSlots(status, out));
   }
 
-  /** Creates the thread pool that handles HTTP requests. The pool is small and has a short queue. Excess requests are rejected by closing their connection. */
+  /**
+   * Creates the thread pool that handles HTTP requests. The pool is small and has a short queue.
+   * Excess requests are rejected by closing their connection.
+   */
   private static ExecutorService threads() {
     ThreadPoolExecutor threads =
         new ThreadPoolExecutor(

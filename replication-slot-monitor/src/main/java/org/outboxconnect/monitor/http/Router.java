@@ -45,7 +45,8 @@ final class Router implements HttpHandler {
     } catch (IOException gone) {
       LOG.log(Level.DEBUG, "The HTTP client disconnected before the response was sent", gone);
     } catch (RuntimeException unexpected) {
-      // Only log the failure. The HTTP status line has already been sent, so it is too late for an error response. The client only sees the connection close.
+      // Only log the failure. The HTTP status line has already been sent, so it is too late for an
+      // error response. The client only sees the connection close.
       LOG.log(Level.ERROR, "Cannot complete an HTTP response", unexpected);
     }
   }

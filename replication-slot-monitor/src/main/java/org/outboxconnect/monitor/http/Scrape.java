@@ -7,7 +7,9 @@ import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import org.jspecify.annotations.Nullable;
 
-/** Serves all metrics of a Prometheus registry over HTTP, in the format that the client asks for. */
+/**
+ * Serves all metrics of a Prometheus registry over HTTP, in the format that the client asks for.
+ */
 record Scrape(PrometheusRegistry registry) implements Resource {
 
   private static final OpenMetricsTextFormatWriter OPEN_METRICS =

@@ -3,8 +3,9 @@ package org.outboxconnect.monitor.http;
 import java.util.Map;
 
 /**
- * Limits the resources that a client of the monitor's HTTP server can use, by setting system properties. The JDK's HTTP server reads these properties once, when its classes load, so they must be set before that. A property that the operator has already
- * set keeps its value.
+ * Limits the resources that a client of the monitor's HTTP server can use, by setting system
+ * properties. The JDK's HTTP server reads these properties once, when its classes load, so they
+ * must be set before that. A property that the operator has already set keeps its value.
  */
 final class ServerLimits {
 

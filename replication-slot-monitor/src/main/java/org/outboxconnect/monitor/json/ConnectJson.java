@@ -19,7 +19,10 @@ record ConnectJson(Fields fields) {
         .count("task_restarts", connector.restarts());
   }
 
-  /** Writes what Kafka Connect has reported about a connector and its tasks. Each state is written as Connect spells it, such as {@code RUNNING}. */
+  /**
+   * Writes what Kafka Connect has reported about a connector and its tasks. Each state is written
+   * as Connect spells it, such as {@code RUNNING}.
+   */
   private void found(ConnectSample sample) throws IOException {
     fields
         .text("state", sample.state())

@@ -135,7 +135,11 @@ record Fields(JsonGenerator json) {
     return array(name, values, json::writeString);
   }
 
-  /** Writes the reason why one of the monitor's queries returned no value. A {@link Reading} is the result of such a query. The field is null if the query did return a value, or if {@code reading} is null. */
+  /**
+   * Writes the reason why one of the monitor's queries returned no value. A {@link Reading} is the
+   * result of such a query. The field is null if the query did return a value, or if {@code
+   * reading} is null.
+   */
   Fields why(String name, @Nullable Reading<?> reading) throws IOException {
     Reading.Unknown<?> unknown = reading instanceof Reading.Unknown<?> none ? none : null;
     return object(

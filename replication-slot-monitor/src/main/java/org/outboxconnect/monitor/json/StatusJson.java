@@ -9,7 +9,9 @@ import org.outboxconnect.monitor.status.OutboxStatus;
 import org.outboxconnect.monitor.status.SlotStatus;
 
 /**
- * Writes what the monitor knows as JSON. The members of the JSON objects are described in {@code docs/reference/replication-slot-monitor-api.schema.json}. An unknown value is written as null, and its member is never left out. This class is stateless.
+ * Writes what the monitor knows as JSON. The members of the JSON objects are described in {@code
+ * docs/reference/replication-slot-monitor-api.schema.json}. An unknown value is written as null,
+ * and its member is never left out. This class is stateless.
  */
 public final class StatusJson {
 
@@ -22,7 +24,8 @@ public final class StatusJson {
   private static final JsonFactory FACTORY =
       new JsonFactory()
           .disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET)
-          // Do not add the missing closing brackets when the generator is closed. Output that a failure has truncated must not look like a complete document.
+          // Do not add the missing closing brackets when the generator is closed. Output that a
+          // failure has truncated must not look like a complete document.
           .disable(JsonGenerator.Feature.AUTO_CLOSE_JSON_CONTENT);
 
   private StatusJson() {}
@@ -67,7 +70,8 @@ public final class StatusJson {
   }
 
   /**
-   * Writes one slot as an object. It omits the member {@code trend}, which lists the slot's recent measurements.
+   * Writes one slot as an object. It omits the member {@code trend}, which lists the slot's recent
+   * measurements.
    *
    * @throws IOException if writing to the generator's target fails
    */

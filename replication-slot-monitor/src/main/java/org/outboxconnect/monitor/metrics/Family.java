@@ -11,12 +11,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * The definition of a metric family, which consists of all time series with the same metric name.
  *
- * @param name the name as Prometheus sees it, including the suffix {@code _total} of a counter or {@code _info} of an info metric
+ * @param name the name as Prometheus sees it, including the suffix {@code _total} of a counter or
+ *     {@code _info} of an info metric
  * @param type its OpenMetrics type, such as gauge or counter
  * @param unit its unit; null if it has none
  * @param help its help text, a sentence without a full stop
- * @param labels the names of its labels. For a state set, which is a metric with one series for each possible state, they include the label that holds the state.
- * @param lasting whether its series keep their last value while no recent poll of the monitored server has succeeded. If false, the series are omitted during that time.
+ * @param labels the names of its labels. For a state set, which is a metric with one series for
+ *     each possible state, they include the label that holds the state.
+ * @param lasting whether its series keep their last value while no recent poll of the monitored
+ *     server has succeeded. If false, the series are omitted during that time.
  */
 record Family(
     String name,
@@ -31,7 +34,10 @@ record Family(
     labels = List.copyOf(labels);
   }
 
-  /** Returns the metadata for the Prometheus client library. The name in the metadata lacks the suffix {@code _total} or {@code _info}, because the library adds that suffix itself. */
+  /**
+   * Returns the metadata for the Prometheus client library. The name in the metadata lacks the
+   * suffix {@code _total} or {@code _info}, because the library adds that suffix itself.
+   */
   MetricMetadata metadata() {
     return unit == null
         ? new MetricMetadata(baseName(), help)
@@ -40,7 +46,8 @@ record Family(
 
   MetricFamilyDescriptor descriptor() {
     LinkedHashSet<String> declared = new LinkedHashSet<>(labels);
-    // Do not declare the label in which a state set keeps its state, because the Prometheus client adds that label itself. The label has the same name as the metric.
+    // Do not declare the label in which a state set keeps its state, because the Prometheus client
+    // adds that label itself. The label has the same name as the metric.
     declared.remove(name);
     return MetricFamilyDescriptor.of(type, metadata(), declared);
   }

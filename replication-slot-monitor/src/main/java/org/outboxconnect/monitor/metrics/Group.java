@@ -22,10 +22,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Defines the metrics about one kind of object, such as a slot or a server. All metrics of a group share the labels that identify the object. An object is stale if its server
- * has not been polled successfully for several intervals. Measurements are omitted while the object
- * is stale or the value is unknown. Metrics that report a state keep their last value, so that an
- * alert about a lost slot does not resolve when the server goes down.
+ * Defines the metrics about one kind of object, such as a slot or a server. All metrics of a group
+ * share the labels that identify the object. An object is stale if its server has not been polled
+ * successfully for several intervals. Measurements are omitted while the object is stale or the
+ * value is unknown. Metrics that report a state keep their last value, so that an alert about a
+ * lost slot does not resolve when the server goes down.
  *
  * @param <T> the type of the measured object
  */
@@ -75,7 +76,10 @@ final class Group<T> {
     return numbers(family(MetricType.COUNTER, name, null, help, true), value);
   }
 
-  /** Adds a counter for a count that comes from the database server. The counter is omitted while the object is stale. */
+  /**
+   * Adds a counter for a count that comes from the database server. The counter is omitted while
+   * the object is stale.
+   */
   Group<T> counter(String name, @Nullable Unit unit, String help, Value<T> value) {
     return numbers(family(MetricType.COUNTER, name, unit, help, false), value);
   }
@@ -96,7 +100,10 @@ final class Group<T> {
     return new GaugeSnapshot(family.metadata(), points);
   }
 
-  /** Adds a state set, which is a metric with one series for each possible state. The series of the object's current state has the value 1, and the other series have the value 0. */
+  /**
+   * Adds a state set, which is a metric with one series for each possible state. The series of the
+   * object's current state has the value 1, and the other series have the value 0.
+   */
   Group<T> states(String name, String help, List<String> states, State<T> state) {
     Family family = family(MetricType.STATESET, name, null, help, true);
     return add(
@@ -173,7 +180,10 @@ final class Group<T> {
     return List.copyOf(metrics.keySet());
   }
 
-  /** Returns the current values of all metrics for the given objects. If two objects have the same label values, only the first object is reported. */
+  /**
+   * Returns the current values of all metrics for the given objects. If two objects have the same
+   * label values, only the first object is reported.
+   */
   List<MetricSnapshot> snapshots(List<T> things) {
     Map<Labels, T> labelled = new LinkedHashMap<>();
     things.forEach(

@@ -148,7 +148,8 @@ final class MonitorMetrics {
   private MonitorMetrics() {}
 
   /**
-   * The monitor's version, from the jar's manifest. If the classes are loaded from a directory instead of a jar, there is no manifest, and the result is "unknown".
+   * The monitor's version, from the jar's manifest. If the classes are loaded from a directory
+   * instead of a jar, there is no manifest, and the result is "unknown".
    */
   private static String version() {
     return Optional.ofNullable(MonitorMetrics.class.getPackage().getImplementationVersion())

@@ -4,7 +4,10 @@ import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/** Converts values to the numbers that Prometheus expects: a time becomes seconds, and a boolean becomes 1 or 0. An unknown value stays null. */
+/**
+ * Converts values to the numbers that Prometheus expects: a time becomes seconds, and a boolean
+ * becomes 1 or 0. An unknown value stays null.
+ */
 final class Numbers {
 
   private static final double MILLIS = 1e3;

@@ -13,7 +13,8 @@ import org.outboxconnect.monitor.status.ServerStatus;
  * A monitored database server at the moment when Prometheus scrapes the metrics.
  *
  * @param server its status
- * @param stale whether the status may be outdated, because no recent poll of the server has succeeded
+ * @param stale whether the status may be outdated, because no recent poll of the server has
+ *     succeeded
  */
 record ScrapedServer(ServerStatus server, boolean stale) {
 

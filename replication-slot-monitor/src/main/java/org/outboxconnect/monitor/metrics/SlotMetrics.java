@@ -147,7 +147,9 @@ final class SlotMetrics {
   }
 
   /**
-   * Returns the state that the metric {@code outbox_slot_wal_status} shows for a slot. A slot that PostgreSQL has invalidated, for example because it was idle for too long, is shown as lost, regardless of its {@code wal_status} in {@code pg_replication_slots}.
+   * Returns the state that the metric {@code outbox_slot_wal_status} shows for a slot. A slot that
+   * PostgreSQL has invalidated, for example because it was idle for too long, is shown as lost,
+   * regardless of its {@code wal_status} in {@code pg_replication_slots}.
    */
   private static @Nullable String walStatus(SlotStatus slot) {
     return sample(slot)

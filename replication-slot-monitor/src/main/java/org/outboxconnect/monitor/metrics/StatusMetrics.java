@@ -17,8 +17,9 @@ import org.outboxconnect.monitor.status.StatusBoard;
  * registry at scrape time; a scrape queries no server. Thread-safe.
  *
  * <p>An unknown value is absent, never 0. While a server is stale, which means that no recent poll
- * of it has succeeded, its measurements, such as a slot's lag, are absent. Metrics that report a state, such as a slot's verdict, keep their last value during that time. The number
- * of label values is bounded, because they come only from the configuration, the servers' slots and
+ * of it has succeeded, its measurements, such as a slot's lag, are absent. Metrics that report a
+ * state, such as a slot's verdict, keep their last value during that time. The number of label
+ * values is bounded, because they come only from the configuration, the servers' slots and
  * constants in the code.
  */
 public final class StatusMetrics implements MultiCollector {
@@ -59,7 +60,10 @@ public final class StatusMetrics implements MultiCollector {
     }
   }
 
-  /** Creates the collector, which gets the monitor's current status from {@code board} once per scrape. */
+  /**
+   * Creates the collector, which gets the monitor's current status from {@code board} once per
+   * scrape.
+   */
   public StatusMetrics(StatusBoard board) {
     this.board = requireNonNull(board, "board");
   }

@@ -4,12 +4,18 @@ import org.outboxconnect.monitor.page.internal.Html;
 import org.outboxconnect.monitor.page.internal.Overview;
 import org.outboxconnect.monitor.status.MonitorStatus;
 
-/** Renders the monitor's status as one self-contained HTML document. A browser can show it without running a script or loading another file. */
+/**
+ * Renders the monitor's status as one self-contained HTML document. A browser can show it without
+ * running a script or loading another file.
+ */
 public final class StatusPage {
 
   private StatusPage() {}
 
-  /** Returns the value of the HTTP header {@code Content-Security-Policy}. The policy allows only the page's own style sheet and the icon for its browser tab. */
+  /**
+   * Returns the value of the HTTP header {@code Content-Security-Policy}. The policy allows only
+   * the page's own style sheet and the icon for its browser tab.
+   */
   public static String contentSecurityPolicy() {
     return "default-src 'none'; style-src '%s'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
         .formatted(Html.STYLE_HASH);

@@ -44,7 +44,8 @@ final class HistoryFolder implements AutoCloseable {
    * Creates the directory if needed and tests that it is writable, so that a problem shows at
    * startup instead of as lost history after the next restart.
    *
-   * @throws StartException if the directory cannot be created or written, or if another monitor uses it
+   * @throws StartException if the directory cannot be created or written, or if another monitor
+   *     uses it
    */
   static HistoryFolder at(Path folder) {
     try {
@@ -73,7 +74,8 @@ final class HistoryFolder implements AutoCloseable {
       Files.createDirectories(folder);
       tryOut(folder);
       for (Path one : made) {
-        // Delete each directory that this check has created. If such a directory stayed, it would belong to the user who runs this check instead of the user who runs the monitor.
+        // Delete each directory that this check has created. If such a directory stayed, it would
+        // belong to the user who runs this check instead of the user who runs the monitor.
         Files.delete(one);
       }
     } catch (IOException | SecurityException refused) {

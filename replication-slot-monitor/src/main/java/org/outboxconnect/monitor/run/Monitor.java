@@ -28,7 +28,9 @@ import org.outboxconnect.monitor.verdict.Commands;
 import org.outboxconnect.monitor.watch.Expectations;
 
 /**
- * Polls all configured database servers until this object is closed. Each server is polled in its own thread, so that a server that hangs does not delay the other servers. An unreachable server is retried at every interval. Thread-safe.
+ * Polls all configured database servers until this object is closed. Each server is polled in its
+ * own thread, so that a server that hangs does not delay the other servers. An unreachable server
+ * is retried at every interval. Thread-safe.
  */
 public final class Monitor implements AutoCloseable {
 
@@ -63,12 +65,14 @@ public final class Monitor implements AutoCloseable {
    * Starts polling, and returns before the first poll has ended.
    *
    * @param config what to poll, and how often
-   * @param clock supplies the timestamps of the poll results. Intervals and deadlines do not depend on this clock.
+   * @param clock supplies the timestamps of the poll results. Intervals and deadlines do not depend
+   *     on this clock.
    * @throws StartException if the history directory is not writable, or another monitor uses it
    */
   public static Monitor start(MonitorConfig config, InstantSource clock) {
     Monitor monitor = new Monitor(config, clock);
-    // After each poll, a server's loop reports the status of all servers. Therefore, prepare all servers first, and start their loops only afterwards.
+    // After each poll, a server's loop reports the status of all servers. Therefore, prepare all
+    // servers first, and start their loops only afterwards.
     List<Runnable> starts = config.servers().stream().map(monitor::prepare).toList();
     starts.forEach(Runnable::run);
     return monitor;
@@ -167,7 +171,8 @@ public final class Monitor implements AutoCloseable {
   }
 
   /**
-   * Registers a listener, which is called after each poll of a server, in the thread that polled. The listener must not block. The calls for one server are made in the order of its polls.
+   * Registers a listener, which is called after each poll of a server, in the thread that polled.
+   * The listener must not block. The calls for one server are made in the order of its polls.
    */
   public void onStatus(Consumer<MonitorStatus> listener) {
     listeners.add(listener);
@@ -182,7 +187,10 @@ public final class Monitor implements AutoCloseable {
     return loops.stream().allMatch(loop -> loop.isAlive(System.nanoTime()));
   }
 
-  /** Stops polling, and saves each server's WAL measurements to its history file. Waits up to two seconds for each server. */
+  /**
+   * Stops polling, and saves each server's WAL measurements to its history file. Waits up to two
+   * seconds for each server.
+   */
   @Override
   public void close() {
     loops.forEach(ServerLoop::stop);

@@ -14,7 +14,10 @@ import org.outboxconnect.monitor.thread.SmallThreads;
  */
 final class ServerLoop implements AutoCloseable {
 
-  /** Determines when the loop counts as hanging. That is the case if no poll has finished for this many poll intervals plus {@link ServerPoller#DEADLINE}, the time limit of one poll. */
+  /**
+   * Determines when the loop counts as hanging. That is the case if no poll has finished for this
+   * many poll intervals plus {@link ServerPoller#DEADLINE}, the time limit of one poll.
+   */
   private static final int HANGING_INTERVALS = 4;
 
   private static final Logger LOG = System.getLogger(ServerLoop.class.getName());
@@ -41,7 +44,10 @@ final class ServerLoop implements AutoCloseable {
     return loop;
   }
 
-  /** Returns the time at which the next poll is due. The last poll was due at {@code due}, and ended at {@code now}. All values are in nanoseconds. */
+  /**
+   * Returns the time at which the next poll is due. The last poll was due at {@code due}, and ended
+   * at {@code now}. All values are in nanoseconds.
+   */
   static long nextDue(long due, long now, long interval) {
     return due + (Math.max(0, now - due) / interval + 1) * interval;
   }

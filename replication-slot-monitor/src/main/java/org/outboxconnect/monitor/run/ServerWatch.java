@@ -28,7 +28,9 @@ import org.outboxconnect.monitor.status.ServerStatus.Event;
 import org.outboxconnect.monitor.status.Words;
 
 /**
- * Holds the status of one server and updates it at each poll. After a failed poll, the status has both the failure and the result of the last successful poll. One thread polls; any thread may read the status.
+ * Holds the status of one server and updates it at each poll. After a failed poll, the status has
+ * both the failure and the result of the last successful poll. One thread polls; any thread may
+ * read the status.
  */
 final class ServerWatch {
 
@@ -106,7 +108,9 @@ final class ServerWatch {
     Reading<ServerSample> reading = poll.apply(processor.history());
     Duration took = Duration.ofNanos(System.nanoTime() - started);
     if (reading instanceof Reading.Known<ServerSample> known) {
-      // Read the connectors' offsets from Kafka Connect only after the slots have been read. The monitor warns of skipped events if a slot is ahead of its connector's offset. If the offset were read first, the slot could advance between the two reads and cause a false warning.
+      // Read the connectors' offsets from Kafka Connect only after the slots have been read. The
+      // monitor warns of skipped events if a slot is ahead of its connector's offset. If the offset
+      // were read first, the slot could advance between the two reads and cause a false warning.
       ServerSample sample = known.found().withConnectors(connectors.read(known.found()));
       SampleProcessor.Result result = processor.process(sample, took);
       connectors.judged(result.look().slots());

@@ -3,8 +3,8 @@ package org.outboxconnect.monitor.run;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thrown if the monitor cannot run with the given settings on this machine. Nothing has been started; the message
- * names the setting and says what to do.
+ * Thrown if the monitor cannot run with the given settings on this machine. Nothing has been
+ * started; the message names the setting and says what to do.
  */
 public final class StartException extends RuntimeException {
 

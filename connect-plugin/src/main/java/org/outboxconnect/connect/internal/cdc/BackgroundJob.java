@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Daemons;
 
 /**
- * Runs work on a separate thread, so that the work does not delay events. If the work fails, this class keeps the exception, and the task's thread gets it from {@link #throwIfFailed}.
+ * Runs work on a separate thread, so that the work does not delay events. If the work fails, this
+ * class keeps the exception, and the task's thread gets it from {@link #throwIfFailed}.
  */
 final class BackgroundJob implements AutoCloseable {
 
@@ -40,7 +41,10 @@ final class BackgroundJob implements AutoCloseable {
         new ThreadPoolExecutor.DiscardOldestPolicy());
   }
 
-  /** Queues the given work, which runs as soon as the thread is free. If an earlier request is still waiting in the queue, that request is discarded. */
+  /**
+   * Queues the given work, which runs as soon as the thread is free. If an earlier request is still
+   * waiting in the queue, that request is discarded.
+   */
   void request(Work work) {
     thread.execute(
         () -> {

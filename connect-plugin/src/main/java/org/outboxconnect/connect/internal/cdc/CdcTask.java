@@ -37,9 +37,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The task of {@code OutboxCdcSource}. It runs a {@link Relay}, which reads the slot, and gives that relay access to the Connect worker and to PostgreSQL.
- * Connect stores this class's name in each task's configuration, so the class must not be renamed
- * or moved to another package.
+ * The task of {@code OutboxCdcSource}. It runs a {@link Relay}, which reads the slot, and gives
+ * that relay access to the Connect worker and to PostgreSQL. Connect stores this class's name in
+ * each task's configuration, so the class must not be renamed or moved to another package.
  */
 public final class CdcTask extends SourceTask {
 

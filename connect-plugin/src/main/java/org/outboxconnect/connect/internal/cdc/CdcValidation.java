@@ -35,7 +35,10 @@ public final class CdcValidation {
 
   private CdcValidation() {}
 
-  /** Validates the settings, and reports each problem under the configuration key that the problem concerns. */
+  /**
+   * Validates the settings, and reports each problem under the configuration key that the problem
+   * concerns.
+   */
   public static Config validate(Map<String, String> settings) {
     Map<String, ConfigValue> values = CdcConfig.definition().validateAll(settings);
     try {
@@ -98,7 +101,10 @@ public final class CdcValidation {
   }
 
   /**
-   * Returns the settings with {@code on.violation=fail} instead of {@code park} if the outbox schema is too old to store a parked event. The setting is replaced instead of rejected, because whoever deploys the connector may not know the schema's version. Once the schema has been migrated, {@link RecoveryWatch} restarts the task, and the new task uses {@code park}.
+   * Returns the settings with {@code on.violation=fail} instead of {@code park} if the outbox
+   * schema is too old to store a parked event. The setting is replaced instead of rejected, because
+   * whoever deploys the connector may not know the schema's version. Once the schema has been
+   * migrated, {@link RecoveryWatch} restarts the task, and the new task uses {@code park}.
    */
   static Map<String, String> withPossiblePolicy(Map<String, String> settings) {
     CdcConfig config = new CdcConfig(settings);

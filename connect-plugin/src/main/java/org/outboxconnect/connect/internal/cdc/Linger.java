@@ -9,8 +9,11 @@ import org.jspecify.annotations.Nullable;
  * only while a backlog drains. Without such a delay, the producer sends a few records per request,
  * which triples the broker's CPU time per event.
  *
- * <p>When the broker answers a request, the producer's thread reports each record of that request by calling the task's {@code commitRecord}. The thread sends its next request only after those calls have returned. This class waits inside {@code commitRecord}, so that more records collect for the next request. The producer is never delayed if enough records to fill a request are already
- * waiting for it.
+ * <p>When the broker answers a request, the producer's thread reports each record of that request
+ * by calling the task's {@code commitRecord}. The thread sends its next request only after those
+ * calls have returned. This class waits inside {@code commitRecord}, so that more records collect
+ * for the next request. The producer is never delayed if enough records to fill a request are
+ * already waiting for it.
  */
 final class Linger {
 
@@ -21,7 +24,9 @@ final class Linger {
   static final int RECORDS = 1_500;
 
   /**
-   * A poll that returns at least this many records counts as large. After a large poll, the producer may be delayed for longer while it waits for the next poll's records. The reason is that a slow machine needs more time to complete that next poll.
+   * A poll that returns at least this many records counts as large. After a large poll, the
+   * producer may be delayed for longer while it waits for the next poll's records. The reason is
+   * that a slow machine needs more time to complete that next poll.
    */
   private static final int LARGE_POLL = 256;
 
@@ -47,9 +52,9 @@ final class Linger {
   }
 
   /**
-   * Counts a record whose outcome Connect has reported, and delays the producer's thread during a backlog. Call it from
-   * {@code commitRecord}. An exactly-once worker calls {@code commitRecord} on the task's own
-   * thread, and this method never delays that thread.
+   * Counts a record whose outcome Connect has reported, and delays the producer's thread during a
+   * backlog. Call it from {@code commitRecord}. An exactly-once worker calls {@code commitRecord}
+   * on the task's own thread, and this method never delays that thread.
    */
   synchronized void reported() {
     unreported--;

@@ -12,7 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state that a CDC task keeps when it reconnects: what it has sent, its metrics, and what it has logged. This state outlives each {@link Session}, which lasts for only one connection to the slot.
+ * The state that a CDC task keeps when it reconnects: what it has sent, its metrics, and what it
+ * has logged. This state outlives each {@link Session}, which lasts for only one connection to the
+ * slot.
  */
 final class Progress {
 

@@ -20,7 +20,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads records from the slot and adds them to the task's gate, the {@code SendGate} that queues
- * them for Connect. The reading is done by a {@link Session}, which lasts for one connection to the slot. After each failure, this class decides whether to open a new session or to fail the task. This class does no I/O of its own, and starts no thread.
+ * them for Connect. The reading is done by a {@link Session}, which lasts for one connection to the
+ * slot. After each failure, this class decides whether to open a new session or to fail the task.
+ * This class does no I/O of its own, and starts no thread.
  */
 final class Relay {
 
@@ -29,7 +31,10 @@ final class Relay {
 
   /** Filters the records just before they are added to the gate. */
   interface Admission {
-    /** Returns the records to send, in their order. A record that is left out is never sent, but the relay treats it as delivered. */
+    /**
+     * Returns the records to send, in their order. A record that is left out is never sent, but the
+     * relay treats it as delivered.
+     */
     List<SourceRecord> admit(List<SourceRecord> records) throws InterruptedException;
   }
 
@@ -51,12 +56,16 @@ final class Relay {
   }
 
   /**
-   * Adds the next records to the gate. If no record is available after a short wait, this method returns without adding any. Call it when the gate is empty.
+   * Adds the next records to the gate. If no record is available after a short wait, this method
+   * returns without adding any. Call it when the gate is empty.
    */
   void fillGate(Admission admission) throws InterruptedException {
     Session current = session;
     if (current == null) {
-      // Reconnect only when the backoff is over and Kafka has acknowledged the previous session's records. The next session resumes from the offset that Connect has stored. With exactly-once delivery, that offset has to cover those records, so that they are not sent twice.
+      // Reconnect only when the backoff is over and Kafka has acknowledged the previous session's
+      // records. The next session resumes from the offset that Connect has stored. With
+      // exactly-once delivery, that offset has to cover those records, so that they are not sent
+      // twice.
       if (ticker.nanos() - nextAttempt >= 0 && lastReceipt.isAcknowledged()) {
         connect();
       } else {
@@ -85,8 +94,8 @@ final class Relay {
   }
 
   /**
-   * Opens a session. If that fails for a reason that may be temporary, a later call of {@link #fillGate}
-   * tries again. Any other failure is thrown.
+   * Opens a session. If that fails for a reason that may be temporary, a later call of {@link
+   * #fillGate} tries again. Any other failure is thrown.
    */
   void connect() {
     try {
@@ -128,7 +137,9 @@ final class Relay {
 
   /**
    * Whether the checks of the database have been failing for long enough to fail the task. The task
-   * does not fail at once, because an operator may be in the middle of a repair. The delay also gives {@link RecoveryWatch}, which runs the same checks in the connector, time to see the failure. That class can then restart the task when the checks pass again.
+   * does not fail at once, because an operator may be in the middle of a repair. The delay also
+   * gives {@link RecoveryWatch}, which runs the same checks in the connector, time to see the
+   * failure. That class can then restart the task when the checks pass again.
    */
   private boolean hasBeenBlockedTooLong() {
     if (blockedSince == null) {

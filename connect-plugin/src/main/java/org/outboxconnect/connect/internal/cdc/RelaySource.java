@@ -24,7 +24,10 @@ import org.outboxconnect.connect.internal.delivery.policy.Observation;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.relay.internal.engine.Refusal;
 
-/** Lets a CDC task's {@link Delivery} get records from the task's {@link Relay}. The {@code Relay} reads the slot. The {@code Delivery} hands the records to Connect and handles failed sends. */
+/**
+ * Lets a CDC task's {@link Delivery} get records from the task's {@link Relay}. The {@code Relay}
+ * reads the slot. The {@code Delivery} hands the records to Connect and handles failed sends.
+ */
 final class RelaySource implements EventSource {
 
   private static final long GATE_WAIT_MILLIS = 200;
@@ -92,7 +95,9 @@ final class RelaySource implements EventSource {
   }
 
   /**
-   * Returns the records to send, and notes each payload's format in a header of its record. A test event, which {@code outboxctl} writes to check delivery, is omitted if the producer may be unable to write to the event's topic. Such an event would block all other events.
+   * Returns the records to send, and notes each payload's format in a header of its record. A test
+   * event, which {@code outboxctl} writes to check delivery, is omitted if the producer may be
+   * unable to write to the event's topic. Such an event would block all other events.
    */
   private List<SourceRecord> admit(List<SourceRecord> records, Delivery delivery)
       throws InterruptedException {
@@ -112,7 +117,11 @@ final class RelaySource implements EventSource {
   }
 
   /**
-   * Receives the outcome of sending a record, and checks whether an SMT has sent the record to an unexpected topic. If so, the next call of {@link #fillGate} fails the task, because parking has to know each event's topic in advance. This method does not report the acknowledgment to the relay. The relay learns of it from the {@code Receipt} that the task's send queue, the {@code SendGate}, returns for each batch.
+   * Receives the outcome of sending a record, and checks whether an SMT has sent the record to an
+   * unexpected topic. If so, the next call of {@link #fillGate} fails the task, because parking has
+   * to know each event's topic in advance. This method does not report the acknowledgment to the
+   * relay. The relay learns of it from the {@code Receipt} that the task's send queue, the {@code
+   * SendGate}, returns for each batch.
    */
   @Override
   public void settled(

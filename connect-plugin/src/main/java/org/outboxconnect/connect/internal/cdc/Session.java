@@ -37,7 +37,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Streams the slot from one PostgreSQL server. A session begins when the CDC task connects, and ends at the first failure or when the task stops. After a failover, the next session may reach another server at the same address. Nothing that a session has learned about its server is therefore carried over to the next session.
+ * Streams the slot from one PostgreSQL server. A session begins when the CDC task connects, and
+ * ends at the first failure or when the task stops. After a failover, the next session may reach
+ * another server at the same address. Nothing that a session has learned about its server is
+ * therefore carried over to the next session.
  */
 final class Session implements AutoCloseable {
 
@@ -94,9 +97,14 @@ final class Session implements AutoCloseable {
     Findings checked = store.register();
     findings = checked;
     store.probes().beginRound();
-    // Make sure that nobody is reading the slot; this call throws if the slot is in use. The check has to come before takeSpilled, below. That call makes this session the only reader of the changes that "outboxctl spill" has moved from the slot to a table. It would thereby end the session of another task that is still streaming.
+    // Make sure that nobody is reading the slot; this call throws if the slot is in use. The check
+    // has to come before takeSpilled, below. That call makes this session the only reader of the
+    // changes that "outboxctl spill" has moved from the slot to a table. It would thereby end the
+    // session of another task that is still streaming.
     store.slot().idlePosition();
-    // If the slot has lost events, for example because it was recreated, restore those events from their safety copies. This is done before streaming, because the lost events precede all events that the slot still has.
+    // If the slot has lost events, for example because it was recreated, restore those events from
+    // their safety copies. This is done before streaming, because the lost events precede all
+    // events that the slot still has.
     while (store.settleCopies(checked) == CdcStore.CopiesLeft.TO_RESTORE) {
       services.ticker().sleep(SETTLE_PAUSE_MILLIS);
     }
@@ -122,7 +130,8 @@ final class Session implements AutoCloseable {
     ChangeStream changes = store.stream(origin);
     stream.set(changes);
     if (spills != null) {
-      // Give the offsets of spilled changes an empty session ID, so that they are never confirmed to the slot. The method confirm() accepts only offsets that have this session's ID.
+      // Give the offsets of spilled changes an empty session ID, so that they are never confirmed
+      // to the slot. The method confirm() accepts only offsets that have this session's ID.
       ChangeDecoder decoder =
           new ChangeDecoder(config, store.catalog(), new Position.Origin(origin.source(), "", 0));
       spilled = new SpilledStream(changes, spills, decoder, services.ticker(), progress.unspilled);
@@ -145,7 +154,15 @@ final class Session implements AutoCloseable {
     }
     return switch (HeldSince.of(offset, store, checked, id)) {
       case NOTHING -> offset;
-      // More events have been added to outbox_held since this offset was created, and their order may be wrong. When the slot redelivers an event that is already held, that event moves to the end of outbox_held. An earlier session may have resumed at an older position, and may have ended after moving only some of an aggregate's events. Ignore the offset in this case, so that the slot redelivers all its events and thereby restores their order. With exactly-once delivery, every session has resumed at the stored offset, so the order is intact and the offset is kept. Even then, the offset is ignored if a session has begun with it while spilled changes were waiting (isBesideSpill), because it may not cover those changes.
+      // More events have been added to outbox_held since this offset was created, and their order
+      // may be wrong. When the slot redelivers an event that is already held, that event moves to
+      // the end of outbox_held. An earlier session may have resumed at an older position, and may
+      // have ended after moving only some of an aggregate's events. Ignore the offset in this case,
+      // so that the slot redelivers all its events and thereby restores their order. With
+      // exactly-once delivery, every session has resumed at the stored offset, so the order is
+      // intact and the offset is kept. Even then, the offset is ignored if a session has begun with
+      // it while spilled changes were waiting (isBesideSpill), because it may not cover those
+      // changes.
       case APPENDED -> config.requiresExactlyOnce() && !isBesideSpill ? offset : Position.NONE;
       case UNDONE ->
           slot.rejectOffset(
@@ -155,7 +172,8 @@ final class Session implements AutoCloseable {
 
   /**
    * Returns the next records, and requests a heartbeat if one is due. The caller adds the records
-   * to the task's send queue, the {@code SendGate}, and calls {@link #sent}. Only this method requests heartbeats, so none are written while Connect does not poll the task.
+   * to the task's send queue, the {@code SendGate}, and calls {@link #sent}. Only this method
+   * requests heartbeats, so none are written while Connect does not poll the task.
    */
   List<SourceRecord> poll() throws SQLException, InterruptedException {
     store.throwIfShutDown();
@@ -181,7 +199,10 @@ final class Session implements AutoCloseable {
   }
 
   /**
-   * Notes that the last poll's records have been queued for sending. The receipt later shows whether Kafka has acknowledged those records. The session waits for that acknowledgment before it deletes their fallback rows, held events and spilled changes from the database, and before it counts a heartbeat as delivered.
+   * Notes that the last poll's records have been queued for sending. The receipt later shows
+   * whether Kafka has acknowledged those records. The session waits for that acknowledgment before
+   * it deletes their fallback rows, held events and spilled changes from the database, and before
+   * it counts a heartbeat as delivered.
    */
   void sent(List<SourceRecord> records, Receipt receipt) {
     for (SourceRecord record : records) {
@@ -201,7 +222,9 @@ final class Session implements AutoCloseable {
   /**
    * Runs one round of periodic work: it checks the database, writes a heartbeat, and settles safety
    * copies, which means restoring or deleting them. If a step cannot get a lock, the round ends
-   * early, because each step relies on those before it. If the rounds keep ending early, no heartbeats are written. The writers then consider the relay late and start to store safety copies. No copy is deleted until a round gets to its last step again.
+   * early, because each step relies on those before it. If the rounds keep ending early, no
+   * heartbeats are written. The writers then consider the relay late and start to store safety
+   * copies. No copy is deleted until a round gets to its last step again.
    */
   private void heartbeat(long acknowledgedMicros) throws SQLException, InterruptedException {
     isCheckSkipped = !store.runUnlessLocked(this::check);
@@ -270,8 +293,8 @@ final class Session implements AutoCloseable {
   }
 
   /**
-   * Confirms to the slot the offset that Connect has stored, but only if this session has created that offset. An earlier
-   * session's offset may belong to another server.
+   * Confirms to the slot the offset that Connect has stored, but only if this session has created
+   * that offset. An earlier session's offset may belong to another server.
    */
   private synchronized void confirm() throws SQLException, InterruptedException {
     Position stored = mayConfirm ? services.storedOffset().get() : Position.NONE;
@@ -288,7 +311,10 @@ final class Session implements AutoCloseable {
     }
   }
 
-  /** Ends the session after a failure. Unlike {@link #close}, this method confirms no further offset to the slot. */
+  /**
+   * Ends the session after a failure. Unlike {@link #close}, this method confirms no further offset
+   * to the slot.
+   */
   void abort(Exception failure) {
     mayConfirm = false;
     try (store) {
@@ -307,7 +333,8 @@ final class Session implements AutoCloseable {
 
   /**
    * Polls the stream for up to two seconds, and returns whether it fails because PostgreSQL cannot
-   * decode the slot's WAL. The wait is needed because a query can find the slot inactive before the stream has reported the error that ended it.
+   * decode the slot's WAL. The wait is needed because a query can find the slot inactive before the
+   * stream has reported the error that ended it.
    */
   private boolean streamEndedUndecodable() {
     ChangeStream ended = stream.get();
@@ -358,7 +385,9 @@ final class Session implements AutoCloseable {
   }
 
   /**
-   * Closes the stream. If another thread is already closing the stream, this method waits until that thread has finished. The next session therefore never reads the slot while this stream is still open.
+   * Closes the stream. If another thread is already closing the stream, this method waits until
+   * that thread has finished. The next session therefore never reads the slot while this stream is
+   * still open.
    */
   private void closeStream() {
     synchronized (stream) {

@@ -13,9 +13,12 @@ import org.outboxconnect.connect.internal.delivery.SendGate;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * The dependencies of a {@link Relay}. In production, {@link CdcTask} supplies implementations that use PostgreSQL, the Connect worker and the system clock. The tests supply simulated implementations.
+ * The dependencies of a {@link Relay}. In production, {@link CdcTask} supplies implementations that
+ * use PostgreSQL, the Connect worker and the system clock. The tests supply simulated
+ * implementations.
  *
- * @param storedOffset returns the offset that Connect has stored, or {@link Position#NONE} if no offset is stored
+ * @param storedOffset returns the offset that Connect has stored, or {@link Position#NONE} if no
+ *     offset is stored
  * @param threads creates an executor with one thread, which has the given name
  * @param parking the state for parking events; null unless the connector is configured with {@code
  *     on.violation=park}

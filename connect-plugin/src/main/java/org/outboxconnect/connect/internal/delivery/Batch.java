@@ -48,7 +48,10 @@ final class Batch extends AbstractList<SourceRecord> {
   }
 
   /**
-   * Notes that the producer or Kafka has refused a record. The batch ends early if the cause is an outage, that is, a problem that does not lie in the record itself. If the batch continued, each further send could block while waiting for metadata. And if the outage ended during that wait, the later record would reach Kafka before the refused record.
+   * Notes that the producer or Kafka has refused a record. The batch ends early if the cause is an
+   * outage, that is, a problem that does not lie in the record itself. If the batch continued, each
+   * further send could block while waiting for metadata. And if the outage ended during that wait,
+   * the later record would reach Kafka before the refused record.
    */
   void refused(Refusal latest) {
     refusal = latest;

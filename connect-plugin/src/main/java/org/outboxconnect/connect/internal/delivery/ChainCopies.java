@@ -28,10 +28,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tries records on a {@link ChainCopy}, a second instance of the connector's <i>chain</i>, that is, of its SMTs and converters. Such a trial is called a probe here; it is unrelated to the CDC relay's probe rows. A probe runs on a separate thread, so that this class can abandon it if it hangs. This class
- * keeps the copy until the task stops, because closing an SMT can close resources that all its
- * instances share, including the instance that Connect uses. Only a copy that hangs is replaced.
- * Thread-safe.
+ * Tries records on a {@link ChainCopy}, a second instance of the connector's <i>chain</i>, that is,
+ * of its SMTs and converters. Such a trial is called a probe here; it is unrelated to the CDC
+ * relay's probe rows. A probe runs on a separate thread, so that this class can abandon it if it
+ * hangs. This class keeps the copy until the task stops, because closing an SMT can close resources
+ * that all its instances share, including the instance that Connect uses. Only a copy that hangs is
+ * replaced. Thread-safe.
  */
 final class ChainCopies implements ChainProbe {
 
@@ -71,7 +73,10 @@ final class ChainCopies implements ChainProbe {
    */
   private final Lock turn = new ReentrantLock(true);
 
-  /** The probe threads. The last thread is in use. Each earlier thread was replaced because its probe hung. */
+  /**
+   * The probe threads. The last thread is in use. Each earlier thread was replaced because its
+   * probe hung.
+   */
   private final List<ProbeThread> threads = new ArrayList<>();
 
   private boolean isClosed;
@@ -113,7 +118,10 @@ final class ChainCopies implements ChainProbe {
     }
   }
 
-  /** Returns a probe thread that is free, and adds a new thread if the last thread hangs. The result is empty if all threads hang and no more may be added, or if this instance is closed. */
+  /**
+   * Returns a probe thread that is free, and adds a new thread if the last thread hangs. The result
+   * is empty if all threads hang and no more may be added, or if this instance is closed.
+   */
   private synchronized Optional<ProbeThread> idleThread() {
     if (isClosed) {
       return Optional.empty();
@@ -135,7 +143,8 @@ final class ChainCopies implements ChainProbe {
    * Passes a record through a copy of the chain. If the copy cannot be created and configured, the
    * record is not blamed, because the cause may be a plugin that does not allow a second instance.
    *
-   * @param soFar receives the diagnosis so far, after each stage of the probe. If the probe hangs, the caller uses the last diagnosis that it has received
+   * @param soFar receives the diagnosis so far, after each stage of the probe. If the probe hangs,
+   *     the caller uses the last diagnosis that it has received
    */
   private static void tryOn(ChainCopy copy, SourceRecord record, Consumer<Diagnosis> soFar) {
     GuardHost.setForThread(new GuardHost(true, row -> {}, ""));

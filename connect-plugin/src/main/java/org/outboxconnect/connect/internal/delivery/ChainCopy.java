@@ -26,7 +26,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * New instances of a connector's SMTs and converters, on which a record is tried without being
- * sent. This copy is needed because Connect does not show a task the exceptions of the real instances, and because a retry on the real instances can fail the task. The copy leaves out a converter that is configured only in the worker's properties, because the task cannot see those properties.
+ * sent. This copy is needed because Connect does not show a task the exceptions of the real
+ * instances, and because a retry on the real instances can fail the task. The copy leaves out a
+ * converter that is configured only in the worker's properties, because the task cannot see those
+ * properties.
  */
 final class ChainCopy implements AutoCloseable {
 
@@ -67,8 +70,9 @@ final class ChainCopy implements AutoCloseable {
   }
 
   /**
-   * Creates and configures the SMTs and converters that this copy does not have yet. After a failure, the next call begins with the plugin that has failed. The failed instance is dropped without being closed, because closing it could break
-   * the instances that Connect is using.
+   * Creates and configures the SMTs and converters that this copy does not have yet. After a
+   * failure, the next call begins with the plugin that has failed. The failed instance is dropped
+   * without being closed, because closing it could break the instances that Connect is using.
    */
   void configure() throws ReflectiveOperationException {
     while (!missing.isEmpty()) {
@@ -148,7 +152,9 @@ final class ChainCopy implements AutoCloseable {
   }
 
   /**
-   * Creates an instance of an SMT, a predicate or a converter. The class loader of Outbox Connect is enough for that, because its parent class loader finds the worker's other plugins, by class name or by alias.
+   * Creates an instance of an SMT, a predicate or a converter. The class loader of Outbox Connect
+   * is enough for that, because its parent class loader finds the worker's other plugins, by class
+   * name or by alias.
    */
   private Object create(String type) throws ReflectiveOperationException {
     Class<?> plugin = ChainCopy.class.getClassLoader().loadClass(type);

@@ -17,7 +17,8 @@ final class ChainInput {
   private volatile @Nullable Taken last;
 
   /**
-   * Creates an instance that copies records only if the connector has third-party SMTs. Our own SMTs leave their input unchanged, so they need no copy.
+   * Creates an instance that copies records only if the connector has third-party SMTs. Our own
+   * SMTs leave their input unchanged, so they need no copy.
    */
   ChainInput(boolean hasForeignSmts) {
     this.hasForeignSmts = hasForeignSmts;

@@ -18,7 +18,8 @@ public interface ChainProbe {
       "Whether the task passes a failed event through a second instance of each SMT and converter, to name the exception and to learn when a retry can succeed. Turn it off if a plugin has side effects, or allows only one instance.";
 
   /**
-   * Tries a record, and returns whether and how it fails. This method waits up to ten seconds for a running probe to finish, and then up to ten seconds for the probe of this record.
+   * Tries a record, and returns whether and how it fails. This method waits up to ten seconds for a
+   * running probe to finish, and then up to ten seconds for the probe of this record.
    */
   Diagnosis diagnose(SourceRecord record);
 
@@ -28,6 +29,9 @@ public interface ChainProbe {
    */
   CompletableFuture<Boolean> mayPass(SourceRecord record);
 
-  /** Closes the SMTs and converters that were created for the probes. Call this method when the task stops. */
+  /**
+   * Closes the SMTs and converters that were created for the probes. Call this method when the task
+   * stops.
+   */
   default void close() {}
 }

@@ -7,18 +7,22 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.internal.engine.Refusal;
 
 /**
- * Infers what the Connect worker is doing with a task's records, because Connect's API does not tell the task. This class, {@link
- * Batch} and {@link ProducerLink} are the only code that depends on how Connect is implemented.
- * This class only observes, and decides nothing. A record counts as <i>skipped</i> if an SMT or a
- * converter has thrown an exception for it, and Connect has continued with the next record. Each
- * inference, its reason and its test are in
- * docs/development/rationale.md#what-does-the-task-infer-about-connect. Any thread may call the methods that only read the state.
+ * Infers what the Connect worker is doing with a task's records, because Connect's API does not
+ * tell the task. This class, {@link Batch} and {@link ProducerLink} are the only code that depends
+ * on how Connect is implemented. This class only observes, and decides nothing. A record counts as
+ * <i>skipped</i> if an SMT or a converter has thrown an exception for it, and Connect has continued
+ * with the next record. Each inference, its reason and its test are in
+ * docs/development/rationale.md#what-does-the-task-infer-about-connect. Any thread may call the
+ * methods that only read the state.
  */
 final class ConnectWorker {
 
   private static final String SKIPPED = "total-records-skipped";
 
-  /** What {@code OutboxInterceptor} learns from the task's producer. It is null if the producer does not have that interceptor. */
+  /**
+   * What {@code OutboxInterceptor} learns from the task's producer. It is null if the producer does
+   * not have that interceptor.
+   */
   final @Nullable ProducerLink link;
 
   final ProducerMetrics metrics;
@@ -41,7 +45,8 @@ final class ConnectWorker {
   }
 
   /**
-   * Notes that the calling thread is the task's thread. Connect sends the records of a poll on the same thread.
+   * Notes that the calling thread is the task's thread. Connect sends the records of a poll on the
+   * same thread.
    */
   void pollBegins() {
     taskThread = Thread.currentThread();
@@ -55,7 +60,10 @@ final class ConnectWorker {
     return Thread.currentThread().equals(taskThread);
   }
 
-  /** Whether the producer is known to use Kafka transactions. The answer comes from the producer's settings, so it is available before the first transaction has ended. */
+  /**
+   * Whether the producer is known to use Kafka transactions. The answer comes from the producer's
+   * settings, so it is available before the first transaction has ended.
+   */
   boolean usesTransactions() {
     return link != null && link.isTransactional();
   }
@@ -92,7 +100,11 @@ final class ConnectWorker {
     }
   }
 
-  /** Finds out whether Connect has skipped the current record, by checking the worker's count of skipped records. It is called for a record that has not reached the producer, or that {@code commitRecord} reports without metadata. */
+  /**
+   * Finds out whether Connect has skipped the current record, by checking the worker's count of
+   * skipped records. It is called for a record that has not reached the producer, or that {@code
+   * commitRecord} reports without metadata.
+   */
   void recordIsUnsent() {
     if (!isTaskThread() || unfinished() == null) {
       return;
@@ -135,7 +147,10 @@ final class ConnectWorker {
     return last == null ? null : last.unfinished();
   }
 
-  /** Whether the record that Connect is sending (see {@link #unfinished}) has got past the SMTs, the converters and topic creation. */
+  /**
+   * Whether the record that Connect is sending (see {@link #unfinished}) has got past the SMTs, the
+   * converters and topic creation.
+   */
   boolean hasReachedProducer() {
     return link != null
         ? link.hasSentRecord()
@@ -162,7 +177,12 @@ final class ConnectWorker {
   }
 
   /**
-   * Returns why a record was not published, after {@code commitRecord} has reported it without metadata. If that report comes on the task's thread, the record has not reached the broker. Without {@code OutboxInterceptor}, the producer's error is unknown, so this method has to guess whether the cause is an outage. An outage is a problem that would affect any record of the topic. The method assumes an outage only if the refusal came from the broker, and the record is too small to have been refused for its size.
+   * Returns why a record was not published, after {@code commitRecord} has reported it without
+   * metadata. If that report comes on the task's thread, the record has not reached the broker.
+   * Without {@code OutboxInterceptor}, the producer's error is unknown, so this method has to guess
+   * whether the cause is an outage. An outage is a problem that would affect any record of the
+   * topic. The method assumes an outage only if the refusal came from the broker, and the record is
+   * too small to have been refused for its size.
    */
   Refusal takeRefusal(boolean isSmall) {
     Refusal refusal =
@@ -178,7 +198,9 @@ final class ConnectWorker {
    * Whether Connect has closed the producer, which it does when it has given up waiting for a task.
    */
   boolean hasClosedProducer() {
-    // Prefer what the interceptor has seen. Closing a producer also removes its metrics, but missing metrics are weaker evidence. The previous task's producer has metrics of the same names, so it removes this producer's metrics if it closes late.
+    // Prefer what the interceptor has seen. Closing a producer also removes its metrics, but
+    // missing metrics are weaker evidence. The previous task's producer has metrics of the same
+    // names, so it removes this producer's metrics if it closes late.
     return link != null ? link.isClosed() : hadMetrics && Double.isNaN(metrics.errors());
   }
 

@@ -41,7 +41,10 @@ final class Deliveries {
     }
   }
 
-  /** Notes an acknowledged event. This method runs for every event, so it saves time by writing a field only if its value changes. */
+  /**
+   * Notes an acknowledged event. This method runs for every event, so it saves time by writing a
+   * field only if its value changes.
+   */
   void eventAcknowledged(String finalTopic, int partition) {
     if (!hasEventSinceSkip) {
       passed = Passed.EVENT;
@@ -61,7 +64,10 @@ final class Deliveries {
     return highestPartitions.containsKey(topic);
   }
 
-  /** Returns how many partitions the topic must have had, judging by the highest partition that has acknowledged an event. */
+  /**
+   * Returns how many partitions the topic must have had, judging by the highest partition that has
+   * acknowledged an event.
+   */
   int provenPartitions(String topic) {
     return highestPartitions.getOrDefault(topic, -1) + 1;
   }

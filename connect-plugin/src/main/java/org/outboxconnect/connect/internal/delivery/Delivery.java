@@ -21,8 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delivers a relay's records to Kafka through Connect. The task forwards four of Connect's calls to this class: {@link #poll}, {@link #commitRecord}, {@link #commit} and {@link #stop}. This class calls the {@link EventSource} to get records and to report their outcomes. The records wait in the <i>gate</i>, the {@link
- * SendGate}, until Connect may send them. A topic is <i>held</i> while all its events have to wait.
+ * Delivers a relay's records to Kafka through Connect. The task forwards four of Connect's calls to
+ * this class: {@link #poll}, {@link #commitRecord}, {@link #commit} and {@link #stop}. This class
+ * calls the {@link EventSource} to get records and to report their outcomes. The records wait in
+ * the <i>gate</i>, the {@link SendGate}, until Connect may send them. A topic is <i>held</i> while
+ * all its events have to wait.
  *
  * <p>A <i>suspect</i> is an event at which an earlier task has failed. To <i>probe</i> an event is
  * to try it on a copy of the SMTs and converters; see {@link ChainProbe}.
@@ -33,7 +36,8 @@ public final class Delivery {
   private static final long REPORT_SECONDS = 2;
 
   /**
-   * How long a new task relies on an earlier task's finding that a topic is missing, or that the topic has refused a record. If the finding is older, the new task sends to that topic as usual.
+   * How long a new task relies on an earlier task's finding that a topic is missing, or that the
+   * topic has refused a record. If the finding is older, the new task sends to that topic as usual.
    */
   private static final long RECENT_MILLIS = 120_000;
 
@@ -46,7 +50,8 @@ public final class Delivery {
   private final Set<String> quarantineTopics;
 
   /**
-   * Whether the task recovers from a failure by parking the event or holding its topic. It is false if the connector is configured to let the task fail instead.
+   * Whether the task recovers from a failure by parking the event or holding its topic. It is false
+   * if the connector is configured to let the task fail instead.
    */
   private final boolean resumes;
 
@@ -60,7 +65,8 @@ public final class Delivery {
   private final Sending sending;
 
   /**
-   * Creates the delivery, and starts watching for stalls, which are records that Kafka does not acknowledge for a long time.
+   * Creates the delivery, and starts watching for stalls, which are records that Kafka does not
+   * acknowledge for a long time.
    *
    * @throws ConnectException if the previous task was blocked by a topic that cannot be held
    */
@@ -105,7 +111,9 @@ public final class Delivery {
   }
 
   /**
-   * Whether the task can rely on every record going to the topic that it expects before the SMTs run. That is always assumed for a CDC task with {@code on.violation=park}, because such a task fails if an SMT chooses another topic.
+   * Whether the task can rely on every record going to the topic that it expects before the SMTs
+   * run. That is always assumed for a CDC task with {@code on.violation=park}, because such a task
+   * fails if an SMT chooses another topic.
    */
   private boolean knowsTopics() {
     return source.resends()
@@ -132,7 +140,8 @@ public final class Delivery {
 
   private void apply(History history) {
     long recently = outside.ticker().epochMillis() - RECENT_MILLIS;
-    // Send each suspect and each probed event alone: no later event follows until its outcome is known. If the event then has to be parked, no later event has reached Kafka before it.
+    // Send each suspect and each probed event alone: no later event follows until its outcome is
+    // known. If the event then has to be parked, no later event has reached Kafka before it.
     gate.isolate(
         record -> isSuspect(record) || probed.contains(record),
         history.topicsWith(History.Fault.REFUSING, recently));
@@ -153,20 +162,25 @@ public final class Delivery {
   }
 
   /**
-   * Returns the {@link TopicWatch}, which asks Kafka about the state of the task's topics. The result is empty unless the producer has {@code
-   * OutboxInterceptor}.
+   * Returns the {@link TopicWatch}, which asks Kafka about the state of the task's topics. The
+   * result is empty unless the producer has {@code OutboxInterceptor}.
    */
   public Optional<TopicWatch> topics() {
     return worker.link == null ? Optional.empty() : Optional.of(topics);
   }
 
-  /** Returns the {@link Feedback} through which the task reports to operators the publish errors that only the task can see. */
+  /**
+   * Returns the {@link Feedback} through which the task reports to operators the publish errors
+   * that only the task can see.
+   */
   public Feedback reports() {
     return outside.feedback();
   }
 
   /**
-   * Whether this event is a suspect that should let another event go first. A suspect should wait until this task has delivered some event. Before that, a new failure would not show whether the suspect is at fault, or whether every event would fail.
+   * Whether this event is a suspect that should let another event go first. A suspect should wait
+   * until this task has delivered some event. Before that, a new failure would not show whether the
+   * suspect is at fault, or whether every event would fail.
    */
   public boolean isPremature(SourceRecord record) {
     return isSuspect(record)
@@ -184,17 +198,26 @@ public final class Delivery {
     return outside.chain().mayPass(record);
   }
 
-  /** Whether the connector has an SMT other than ours and Debezium's {@code EventRouter}. Such an SMT may change or drop an event. */
+  /**
+   * Whether the connector has an SMT other than ours and Debezium's {@code EventRouter}. Such an
+   * SMT may change or drop an event.
+   */
   public boolean hasForeignSmts() {
     return !connector.hasOnlyKnownSmts();
   }
 
-  /** Treats this event as probed, because the SMTs may have seen it in an earlier task. An SMT that drops duplicates could then drop the event; see {@link ProbedEvents}. */
+  /**
+   * Treats this event as probed, because the SMTs may have seen it in an earlier task. An SMT that
+   * drops duplicates could then drop the event; see {@link ProbedEvents}.
+   */
   public void noteProbed(SourceRecord record) {
     probed.add(record);
   }
 
-  /** Tells the polling relay whether it can send to a topic, and which of the topic's partitions are unavailable. */
+  /**
+   * Tells the polling relay whether it can send to a topic, and which of the topic's partitions are
+   * unavailable.
+   */
   public TopicAccess accessTo(String topic) {
     return resumes && mayBeHeld(topic) ? topics.access(topic) : TopicAccess.UNKNOWN;
   }
@@ -206,8 +229,9 @@ public final class Delivery {
    * SMTs.
    *
    * <p>Without SMTs, the task asks about all topics once any topic has stopped an earlier task,
-   * because the {@link History} that earlier tasks pass on has room for only some topics. A task without SMTs also asks about all topics if it uses Kafka transactions, because a stuck record cannot be taken out
-   * of its transaction again, not even by a restart.
+   * because the {@link History} that earlier tasks pass on has room for only some topics. A task
+   * without SMTs also asks about all topics if it uses Kafka transactions, because a stuck record
+   * cannot be taken out of its transaction again, not even by a restart.
    */
   private boolean mayBeHeld(String topic) {
     Map<String, History.Note> notes = supervisor.history().topics();
@@ -219,9 +243,10 @@ public final class Delivery {
   }
 
   /**
-   * Whether to send a test event, which {@code outboxctl} writes to check that events reach Kafka. A test event for a topic that the producer cannot write
-   * to would block every other event. So unless the producer is known to be allowed to write there,
-   * the event is skipped and reported as an error.
+   * Whether to send a test event, which {@code outboxctl} writes to check that events reach Kafka.
+   * A test event for a topic that the producer cannot write to would block every other event. So
+   * unless the producer is known to be allowed to write there, the event is skipped and reported as
+   * an error.
    */
   public boolean admitsTestEvent(SourceRecord record) throws InterruptedException {
     // If the connector does not list OutboxInterceptor, the task cannot check the topic. The event
@@ -258,7 +283,8 @@ public final class Delivery {
     // SMT drops all records of a Kafka transaction, Connect reports them only with the next
     // transaction that contains a record, which may never come.
     List<SourceRecord> dropped = gate.beginPoll();
-    // Do not report those records if Connect has interrupted the last batch after a retriable error. If the task
+    // Do not report those records if Connect has interrupted the last batch after a retriable
+    // error. If the task
     // is paused at that point, Connect commits before it has sent the rest of the batch, so those
     // records only appear to have been dropped.
     if (!worker.hasSplitBatch()) {
@@ -269,7 +295,8 @@ public final class Delivery {
   }
 
   /**
-   * Records the outcome of a record that Connect is done with. A record that has reached the producer counts as in flight until this method is called for it.
+   * Records the outcome of a record that Connect is done with. A record that has reached the
+   * producer counts as in flight until this method is called for it.
    *
    * @param metadata null if Kafka has refused the record, or an SMT has dropped it
    */
@@ -311,8 +338,9 @@ public final class Delivery {
   }
 
   /**
-   * Finds out whether the task is stopping because it has failed. If so, this method can park the failed event, request a restart or report the error. It also stops the background checks. Call it before closing
-   * the {@link EventSource}, which may still have to park an event.
+   * Finds out whether the task is stopping because it has failed. If so, this method can park the
+   * failed event, request a restart or report the error. It also stops the background checks. Call
+   * it before closing the {@link EventSource}, which may still have to park an event.
    */
   public void stop() {
     TaskEnd end = new TaskEnd(connector, gate, inspector, topics, outside);
@@ -359,7 +387,8 @@ public final class Delivery {
   }
 
   /**
-   * Whether the task has asked its connector to restart it, and expects no further acknowledgments from its producer.
+   * Whether the task has asked its connector to restart it, and expects no further acknowledgments
+   * from its producer.
    */
   public boolean hasGivenUp() {
     return supervisor.hasGivenUp();

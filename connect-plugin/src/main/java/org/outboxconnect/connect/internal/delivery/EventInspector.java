@@ -10,7 +10,10 @@ import org.outboxconnect.connect.internal.delivery.policy.Suspects;
 /** Describes a relay's records as they are before the SMTs. */
 public interface EventInspector {
 
-  /** Estimates the size in bytes of the record's key, payload and headers. The estimate can be off by a constant. This method is called for every record. */
+  /**
+   * Estimates the size in bytes of the record's key, payload and headers. The estimate can be off
+   * by a constant. This method is called for every record.
+   */
   long size(SourceRecord record);
 
   /** The topic that the record is expected to go to. */
@@ -39,7 +42,8 @@ public interface EventInspector {
   String eventId(SourceRecord record);
 
   /**
-   * Returns the event's topic and ID. The class {@code Policy}, which decides what to do after a failure, identifies an event by these two values.
+   * Returns the event's topic and ID. The class {@code Policy}, which decides what to do after a
+   * failure, identifies an event by these two values.
    */
   default Suspects.Event nameOf(SourceRecord record) {
     return new Suspects.Event(topic(record), eventId(record));
@@ -51,12 +55,18 @@ public interface EventInspector {
         .formatted(eventId(record), size(record), topic(record));
   }
 
-  /** Returns the event's outbox table as {@code schema.table}, if the task relays several tables and knows which of them the event is from. The result is null in all other cases. */
+  /**
+   * Returns the event's outbox table as {@code schema.table}, if the task relays several tables and
+   * knows which of them the event is from. The result is null in all other cases.
+   */
   default @Nullable String table(SourceRecord record) {
     return null;
   }
 
-  /** Returns the size in bytes of a byte array, of a {@link ByteBuffer} or of a string in UTF-8. Returns 0 for any other value. */
+  /**
+   * Returns the size in bytes of a byte array, of a {@link ByteBuffer} or of a string in UTF-8.
+   * Returns 0 for any other value.
+   */
   static long sizeOf(@Nullable Object value) {
     if (value instanceof String text) {
       // Encoding is faster than counting in a loop, because the JDK vectorizes getBytes.

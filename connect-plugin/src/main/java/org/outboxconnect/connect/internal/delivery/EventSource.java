@@ -10,19 +10,24 @@ import org.outboxconnect.relay.internal.engine.Refusal;
 public interface EventSource {
 
   /**
-   * Adds records to the {@link SendGate}, the queue from which they go to Connect, and returns whether that queue may release records to Connect in this poll. This method can wait briefly.
+   * Adds records to the {@link SendGate}, the queue from which they go to Connect, and returns
+   * whether that queue may release records to Connect in this poll. This method can wait briefly.
    */
   boolean fillGate() throws InterruptedException;
 
   /**
-   * Receives a record's outcome. This method is called before the {@link SendGate} can release a later record. Any thread may call it.
+   * Receives a record's outcome. This method is called before the {@link SendGate} can release a
+   * later record. Any thread may call it.
    *
    * @param metadata null if the record has not reached Kafka
    * @param refusal why the record has not reached Kafka; given only if the relay {@link #resends}
    */
   void settled(SourceRecord record, @Nullable RecordMetadata metadata, @Nullable Refusal refusal);
 
-  /** Whether the relay itself retries a record that has not reached Kafka. The polling relay does, and the CDC relay does not. */
+  /**
+   * Whether the relay itself retries a record that has not reached Kafka. The polling relay does,
+   * and the CDC relay does not.
+   */
   boolean resends();
 
   /**
@@ -41,12 +46,17 @@ public interface EventSource {
   void park(SourceRecord record, String cause, boolean isInChain);
 
   /**
-   * Parks an event that an SMT has dropped after a trial run (see {@link ChainProbe}). The SMT may have taken the event for a duplicate of that trial. Only the later events of the same aggregate are held. A relay that {@link #resends} never gets this call, because such a relay parks every event that an SMT keeps dropping.
+   * Parks an event that an SMT has dropped after a trial run (see {@link ChainProbe}). The SMT may
+   * have taken the event for a duplicate of that trial. Only the later events of the same aggregate
+   * are held. A relay that {@link #resends} never gets this call, because such a relay parks every
+   * event that an SMT keeps dropping.
    */
   default void parkDropped(SourceRecord record) {}
 
   /**
-   * Returns the advice for operators that ends the error message about a refused record. That message is used when Kafka refuses a record that was sent alone, without any later record following it.
+   * Returns the advice for operators that ends the error message about a refused record. That
+   * message is used when Kafka refuses a record that was sent alone, without any later record
+   * following it.
    */
   String remedyAfterRefusal();
 }

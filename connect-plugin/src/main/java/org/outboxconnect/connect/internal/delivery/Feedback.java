@@ -40,7 +40,8 @@ public final class Feedback {
   }
 
   /**
-   * Counts a publish error, which is a failure to deliver an event. The errors are later written to the database, where operators can see them.
+   * Counts a publish error, which is a failure to deliver an event. The errors are later written to
+   * the database, where operators can see them.
    *
    * @param cause a description that contains no payload or secret
    */
@@ -49,7 +50,9 @@ public final class Feedback {
   }
 
   /**
-   * Counts a refused record as a publish error. Refusals also have a counter of their own. The producer's error metric may include the same errors, and this counter shows how many of them have already been reported.
+   * Counts a refused record as a publish error. Refusals also have a counter of their own. The
+   * producer's error metric may include the same errors, and this counter shows how many of them
+   * have already been reported.
    */
   public void refusal(String cause) {
     refusals.incrementAndGet();
@@ -68,7 +71,10 @@ public final class Feedback {
     write.run();
   }
 
-  /** Writes the remaining reports to the database when the task stops. This method waits only briefly for the write, because Connect is waiting for the task to stop. */
+  /**
+   * Writes the remaining reports to the database when the task stops. This method waits only
+   * briefly for the write, because Connect is waiting for the task to stop.
+   */
   void writeLast() {
     Daemons.runAndWait("outbox-reports", write, LAST_REPORT_MILLIS);
   }

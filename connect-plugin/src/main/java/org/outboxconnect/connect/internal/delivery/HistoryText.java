@@ -15,7 +15,9 @@ import org.outboxconnect.connect.internal.delivery.policy.History.Origin;
 import org.outboxconnect.connect.internal.delivery.policy.Suspects;
 
 /**
- * Converts between a {@link History} and a {@link RestartRequest}. The history is what earlier tasks have learned about their failures. The request carries the history through the connector to the restarted task.
+ * Converts between a {@link History} and a {@link RestartRequest}. The history is what earlier
+ * tasks have learned about their failures. The request carries the history through the connector to
+ * the restarted task.
  *
  * <p>During an upgrade, a connector and its tasks can be of different releases. The history is
  * therefore stored in the request's field {@code topics}. Connectors of earlier releases pass that
@@ -24,7 +26,9 @@ import org.outboxconnect.connect.internal.delivery.policy.Suspects;
  *
  * <p>The field's items are separated by commas: the word {@code history}, the number of failures,
  * and then {@code diagnosed-EVENT}, {@code suspect-TOPIC-EVENT} or {@code
- * FAULT-MILLIS-REPLICAS-TOPIC}. A diagnosed event has been tried on a copy of the SMTs. A suspect is an event at which an earlier task has failed. The last form is a {@link Note} about a topic's fault, with its time and the number of in-sync replicas that has proved too low.
+ * FAULT-MILLIS-REPLICAS-TOPIC}. A diagnosed event has been tried on a copy of the SMTs. A suspect
+ * is an event at which an earlier task has failed. The last form is a {@link Note} about a topic's
+ * fault, with its time and the number of in-sync replicas that has proved too low.
  */
 final class HistoryText {
 
@@ -133,7 +137,8 @@ final class HistoryText {
     }
 
     /**
-     * Reads a request of release 0.6.0 or earlier. Such a request describes only the failure that has caused it, and carries no history of earlier failures.
+     * Reads a request of release 0.6.0 or earlier. Such a request describes only the failure that
+     * has caused it, and carries no history of earlier failures.
      */
     void addReleased(RestartRequest request) {
       switch (request.reason()) {

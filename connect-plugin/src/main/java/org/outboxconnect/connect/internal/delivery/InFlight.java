@@ -16,8 +16,8 @@ import org.outboxconnect.connect.internal.delivery.TopicLimits.Shape;
 /**
  * The records that the {@link SendGate} (the task's send queue) has released to Connect, and that
  * have not yet been acknowledged, refused or dropped. A record is removed as soon as it has an
- * outcome. The removal does not wait for the outcomes of earlier records, because those records can stay in the producer for hours.
- * Not thread-safe.
+ * outcome. The removal does not wait for the outcomes of earlier records, because those records can
+ * stay in the producer for hours. Not thread-safe.
  */
 final class InFlight {
 
@@ -93,7 +93,10 @@ final class InFlight {
     return numbered == null ? null : numbered.getValue();
   }
 
-  /** Returns the events in flight that were added to the gate before this entry. Heartbeats are left out. */
+  /**
+   * Returns the events in flight that were added to the gate before this entry. Heartbeats are left
+   * out.
+   */
   Collection<Entry> eventsBefore(Entry entry) {
     return events.headMap(entry.number).values();
   }

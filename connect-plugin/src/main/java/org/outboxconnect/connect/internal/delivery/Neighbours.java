@@ -9,7 +9,9 @@ import org.jspecify.annotations.Nullable;
  * it, if Kafka might refuse it.
  *
  * <p>A heartbeat may always be in flight. An event of the same topic must not be, because a refusal
- * names only the topic, and so would not show which event was refused. An earlier event of the same aggregate must not be in flight either. If that event were not delivered, it would later be held behind the parked event, which is the wrong order.
+ * names only the topic, and so would not show which event was refused. An earlier event of the same
+ * aggregate must not be in flight either. If that event were not delivered, it would later be held
+ * behind the parked event, which is the wrong order.
  *
  * @param heartbeatTopic null if the relay sends no heartbeats
  * @param knowsTopics false if an SMT may send events that were meant for different topics to the
@@ -21,7 +23,10 @@ record Neighbours(@Nullable String heartbeatTopic, boolean knowsTopics) {
     return heartbeatTopic != null && heartbeatTopic.equals(record.topic());
   }
 
-  /** Whether all of these earlier events may stay in flight while {@code event} is parked or sent alone. */
+  /**
+   * Whether all of these earlier events may stay in flight while {@code event} is parked or sent
+   * alone.
+   */
   boolean areUnrelated(
       Iterable<InFlight.Entry> earlier, SourceRecord event, EventInspector inspector) {
     String topic = inspector.topic(event);

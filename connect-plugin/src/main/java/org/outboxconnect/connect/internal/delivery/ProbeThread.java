@@ -13,8 +13,10 @@ import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 
 /**
- * Owns a {@link ChainCopy} and the thread that calls it. The copy is a second instance of the connector's SMTs and converters, on which records are tried without being sent. Only one thread calls the copy, because Connect also calls
- * its own SMTs on one thread. The caller must submit only one job at a time.
+ * Owns a {@link ChainCopy} and the thread that calls it. The copy is a second instance of the
+ * connector's SMTs and converters, on which records are tried without being sent. Only one thread
+ * calls the copy, because Connect also calls its own SMTs on one thread. The caller must submit
+ * only one job at a time.
  */
 final class ProbeThread {
 
@@ -46,8 +48,9 @@ final class ProbeThread {
   }
 
   /**
-   * Closes the copy and ends the thread. If a job is still hanging, the copy is left open. If the copy's {@code close} were queued behind that job instead, it could run much later, and release resources that the SMTs of the
-   * next task also use.
+   * Closes the copy and ends the thread. If a job is still hanging, the copy is left open. If the
+   * copy's {@code close} were queued behind that job instead, it could run much later, and release
+   * resources that the SMTs of the next task also use.
    */
   void close(long maxMillis) {
     if (!isBusy()) {

@@ -14,7 +14,10 @@ final class ProbedEvents {
 
   private final EventInspector inspector;
 
-  /** The hashes of the probed events' IDs. The set needs no size limit, because it has at most one hash for each event that was parked. */
+  /**
+   * The hashes of the probed events' IDs. The set needs no size limit, because it has at most one
+   * hash for each event that was parked.
+   */
   private final Set<String> idHashes = ConcurrentHashMap.newKeySet();
 
   /**

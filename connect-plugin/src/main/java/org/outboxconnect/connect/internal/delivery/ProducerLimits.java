@@ -11,7 +11,8 @@ record ProducerLimits(
     boolean hashesKeys, long batchBytes, long maxRequestBytes, long deliveryTimeoutMillis) {
 
   /**
-   * The {@code delivery.timeout.ms} that Connect gives the producer of a source task by default. With this value, the producer retries a record for 24 days.
+   * The {@code delivery.timeout.ms} that Connect gives the producer of a source task by default.
+   * With this value, the producer retries a record for 24 days.
    */
   private static final long LONGEST_TIMEOUT_MILLIS = Integer.MAX_VALUE;
 

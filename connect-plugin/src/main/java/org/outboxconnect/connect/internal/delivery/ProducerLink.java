@@ -9,9 +9,11 @@ import org.outboxconnect.relay.internal.engine.Refusal;
 import org.outboxconnect.relay.internal.kafka.TopicAdmin;
 
 /**
- * Passes to a task what {@code OutboxInterceptor} learns from that task's producer. Connect gives a task no access to its producer. The task cannot find its producer by the client ID either, because the worker may give all producers the same client ID. But Connect creates the task
- * and then its producer on the same thread. The task therefore leaves a {@link Claim} in a
- * thread-local variable, where the producer's interceptor finds it; see
+ * Passes to a task what {@code OutboxInterceptor} learns from that task's producer. Connect gives a
+ * task no access to its producer. The task cannot find its producer by the client ID either,
+ * because the worker may give all producers the same client ID. But Connect creates the task and
+ * then its producer on the same thread. The task therefore leaves a {@link Claim} in a thread-local
+ * variable, where the producer's interceptor finds it; see
  * docs/development/rationale.md#what-does-the-task-infer-about-connect.
  */
 public final class ProducerLink implements AutoCloseable {
@@ -124,9 +126,12 @@ public final class ProducerLink implements AutoCloseable {
   }
 
   /**
-   * Returns a {@link Refusal}, the reason why a record was not published, for the record that {@code commitRecord} is reporting as not sent. If the send fails on the producer's own thread, the producer calls interceptors before the callback that leads to {@code commitRecord}, so the error is already known. If {@code send} itself fails on the task's
-   * thread, the producer calls interceptors after the callback. The returned refusal is then
-   * unexplained until {@link #failed} supplies its error.
+   * Returns a {@link Refusal}, the reason why a record was not published, for the record that
+   * {@code commitRecord} is reporting as not sent. If the send fails on the producer's own thread,
+   * the producer calls interceptors before the callback that leads to {@code commitRecord}, so the
+   * error is already known. If {@code send} itself fails on the task's thread, the producer calls
+   * interceptors after the callback. The returned refusal is then unexplained until {@link #failed}
+   * supplies its error.
    */
   Refusal takeRefusal(boolean isTaskThread) {
     if (!isTaskThread) {
@@ -157,7 +162,9 @@ public final class ProducerLink implements AutoCloseable {
   }
 
   /**
-   * Whether the unreported error (see {@link #fatal}) is an outage, that is, a problem that would affect any record of the topic. Only an error from Kafka counts. The errors that a producer reports because Connect has closed it do not count.
+   * Whether the unreported error (see {@link #fatal}) is an outage, that is, a problem that would
+   * affect any record of the topic. Only an error from Kafka counts. The errors that a producer
+   * reports because Connect has closed it do not count.
    */
   boolean hasFailedInOutage() {
     Exception error = unreported;
@@ -175,7 +182,9 @@ public final class ProducerLink implements AutoCloseable {
   }
 
   /**
-   * Returns the unreported error (see {@link #fatal}) if it comes from code that runs inside the producer, such as a partitioner. The result is null if the error comes from Kafka, or from closing the producer.
+   * Returns the unreported error (see {@link #fatal}) if it comes from code that runs inside the
+   * producer, such as a partitioner. The result is null if the error comes from Kafka, or from
+   * closing the producer.
    */
   @Nullable Exception ownFailure() {
     Exception error = unreported;

@@ -13,7 +13,8 @@ import javax.management.ObjectName;
 interface ProducerMetrics {
 
   /**
-   * Reads a metric. The result is NaN if the producer has no JMX reporter, or if its client ID differs from the ID that the task expects.
+   * Reads a metric. The result is NaN if the producer has no JMX reporter, or if its client ID
+   * differs from the ID that the task expects.
    */
   double value(String name);
 
@@ -39,7 +40,10 @@ interface ProducerMetrics {
     return ofBean("kafka.producer:type=producer-metrics,client-id=", id);
   }
 
-  /** Reads the metrics of the MBean whose name is {@code prefix} followed by {@code id}. The ID is chosen by a user, so it is quoted if it contains special characters. */
+  /**
+   * Reads the metrics of the MBean whose name is {@code prefix} followed by {@code id}. The ID is
+   * chosen by a user, so it is quoted if it contains special characters.
+   */
   static ProducerMetrics ofBean(String prefix, String id) {
     String bean = prefix + (id.matches("[\\w%. \t-]*") ? id : ObjectName.quote(id));
     return name -> {

@@ -33,7 +33,10 @@ public final class Receipt {
     return batch.isEmpty();
   }
 
-  /** Whether Kafka has acknowledged the events of the batch and all earlier events. Heartbeats may still be in flight. */
+  /**
+   * Whether Kafka has acknowledged the events of the batch and all earlier events. Heartbeats may
+   * still be in flight.
+   */
   public boolean isAcknowledged() {
     return gate == null || gate.hasSettledEvents(end);
   }

@@ -14,13 +14,17 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.CheckedStruct;
 
 /**
- * Makes deep copies of records. An SMT should not change its input, but some SMTs do. Without a copy, the task would have only the changed event. It would park that version, and use it when it tries the SMTs again after a failure. Each retry would then change the event once more.
+ * Makes deep copies of records. An SMT should not change its input, but some SMTs do. Without a
+ * copy, the task would have only the changed event. It would park that version, and use it when it
+ * tries the SMTs again after a failure. Each retry would then change the event once more.
  */
 final class RecordCopies {
 
   private RecordCopies() {}
 
-  /** Returns a copy of the record. The copy and the original share no object that an SMT can change. */
+  /**
+   * Returns a copy of the record. The copy and the original share no object that an SMT can change.
+   */
   static SourceRecord of(SourceRecord record) {
     ConnectHeaders headers = new ConnectHeaders();
     for (Header header : record.headers()) {

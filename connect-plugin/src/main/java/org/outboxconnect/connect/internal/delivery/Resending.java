@@ -16,7 +16,9 @@ final class Resending {
   private static final long MAX_PAUSE_MILLIS = 60_000;
 
   /**
-   * The pause between two attempts is the message's age divided by this number. If the connector's worker is lost, Connect by default waits five minutes before it moves the connector. With this divisor, the pause stays short during that time.
+   * The pause between two attempts is the message's age divided by this number. If the connector's
+   * worker is lost, Connect by default waits five minutes before it moves the connector. With this
+   * divisor, the pause stays short during that time.
    */
   private static final int AGE_PER_PAUSE = 100;
 
@@ -36,7 +38,8 @@ final class Resending {
 
   /**
    * Returns the schedule for a {@link RestartAnswer}, with which a restarted task reports that it
-   * has started. The schedule ends after a minute. That is long enough, because at worst a lost answer makes the connector restart its tasks once more.
+   * has started. The schedule ends after a minute. That is long enough, because at worst a lost
+   * answer makes the connector restart its tasks once more.
    */
   static Resending ofAnswer(Ticker ticker) {
     return new Resending(ticker, Duration.ofMinutes(1));

@@ -13,7 +13,8 @@ import java.util.regex.Pattern;
  *     tasks' settings, or 0 if they contain no request
  * @param restartId the restart's ID in the tasks' settings, or 0 if they were restarted by a
  *     connector of release 0.7.0, which sets no ID
- * @param tasks a bit set of the tasks that are answering, in which bit n stands for the task with index n
+ * @param tasks a bit set of the tasks that are answering, in which bit n stands for the task with
+ *     index n
  */
 record RestartAnswer(long requestMillis, long restartId, long tasks) {
 
@@ -59,7 +60,10 @@ record RestartAnswer(long requestMillis, long restartId, long tasks) {
     return requestMillis >= request.atMillis();
   }
 
-  /** Returns an answer with the tasks of both answers. If the other answer belongs to a different restart, this answer is returned unchanged. */
+  /**
+   * Returns an answer with the tasks of both answers. If the other answer belongs to a different
+   * restart, this answer is returned unchanged.
+   */
   RestartAnswer with(RestartAnswer other) {
     return other.requestMillis == requestMillis && other.restartId == restartId
         ? new RestartAnswer(requestMillis, restartId, tasks | other.tasks)

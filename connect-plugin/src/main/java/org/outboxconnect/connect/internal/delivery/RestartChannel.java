@@ -22,8 +22,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Carries a task's request for a restart to its connector, and the answer with which the restarted
- * task reports that it has started. A task needs a restart to get a new producer, and only the connector can cause a restart. The task and the connector may run on different workers, but they share the database. Each message is therefore a PostgreSQL notification. The connector ignores notifications from
- * other database roles.
+ * task reports that it has started. A task needs a restart to get a new producer, and only the
+ * connector can cause a restart. The task and the connector may run on different workers, but they
+ * share the database. Each message is therefore a PostgreSQL notification. The connector ignores
+ * notifications from other database roles.
  */
 public final class RestartChannel implements AutoCloseable {
 
@@ -69,7 +71,10 @@ public final class RestartChannel implements AutoCloseable {
     this.connections = connections;
   }
 
-  /** Starts a thread that listens for the tasks' requests and answers, and passes them to {@code restart}. The thread runs until this channel is closed. */
+  /**
+   * Starts a thread that listens for the tasks' requests and answers, and passes them to {@code
+   * restart}. The thread runs until this channel is closed.
+   */
   public void listen(StandingRestart restart) {
     Runnable attempt = Daemons.repeatable(() -> listenUntilFailure(restart));
     start(
@@ -132,15 +137,16 @@ public final class RestartChannel implements AutoCloseable {
   }
 
   /**
-   * Whether the PostgreSQL backend that has sent a notification is logged in with the same database role as the connector. The check is needed because any role
-   * can send a notification.
+   * Whether the PostgreSQL backend that has sent a notification is logged in with the same database
+   * role as the connector. The check is needed because any role can send a notification.
    */
   private static boolean isOwnRole(Connection connection, int pid) throws SQLException {
     return !Queries.query(connection, IS_OWN_ROLE, row -> true, pid).isEmpty();
   }
 
   /**
-   * Sends a request in the background, and repeats it until the connector replies or the task sends another request.
+   * Sends a request in the background, and repeats it until the connector replies or the task sends
+   * another request.
    */
   void send(RestartRequest request) {
     long number = requests.incrementAndGet();

@@ -9,9 +9,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A task's request to be restarted. The request also carries information for the task's <i>successor</i>, which is the task that replaces it. The task sends the request to the connector as text, and the connector passes it to the successor as a task setting.
+ * A task's request to be restarted. The request also carries information for the task's
+ * <i>successor</i>, which is the task that replaces it. The task sends the request to the connector
+ * as text, and the connector passes it to the successor as a task setting.
  *
- * @param atMillis the time of the request. Because the time differs, each request changes the task's configuration, and Connect restarts a task whose configuration has changed
+ * @param atMillis the time of the request. Because the time differs, each request changes the
+ *     task's configuration, and Connect restarts a task whose configuration has changed
  * @param topics what earlier tasks have learned about their failures, as items that are separated
  *     by commas; {@link HistoryText} describes the format
  * @param windows the window of each topic, which is the maximum number of bytes that may be sent
@@ -37,7 +40,9 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
           "(NEW_PRODUCER|STALLED|MISSING_TOPIC|REFUSED|FAILED|METRICS) (\\d{1,18}) ([\\w.,-]*) ([\\w.,=-]*);");
 
   /**
-   * The item at the end of {@code topics} that marks a <i>standing</i> request. A standing request is repeated until the restarted tasks answer that they have started (see {@link RestartAnswer}). Earlier releases pass this item on, and ignore it.
+   * The item at the end of {@code topics} that marks a <i>standing</i> request. A standing request
+   * is repeated until the restarted tasks answer that they have started (see {@link
+   * RestartAnswer}). Earlier releases pass this item on, and ignore it.
    */
   private static final String STANDS = ",until-answered";
 
@@ -71,14 +76,18 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
         Reason.valueOf(form.group(1)), Long.parseLong(form.group(2)), form.group(3), windows);
   }
 
-  /** Returns this request marked as standing, so that its sender and the connector repeat it until the restarted tasks answer. */
+  /**
+   * Returns this request marked as standing, so that its sender and the connector repeat it until
+   * the restarted tasks answer.
+   */
   RestartRequest standing() {
     return new RestartRequest(reason, atMillis, topics + STANDS, windows);
   }
 
   /**
    * Whether the request is repeated until it is answered. That is false for a request from a task
-   * of release 0.7.0. The successor of such a task probably runs release 0.7.0 too, and tasks of that release do not send answers.
+   * of release 0.7.0. The successor of such a task probably runs release 0.7.0 too, and tasks of
+   * that release do not send answers.
    */
   boolean stands() {
     return topics.endsWith(STANDS);

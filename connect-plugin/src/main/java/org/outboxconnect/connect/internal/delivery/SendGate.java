@@ -22,11 +22,13 @@ import org.outboxconnect.relay.internal.engine.Ticker;
 /**
  * A queue between the records that a task has read and those that it returns from {@code poll}.
  *
- * <p>When Kafka refuses a record, the producer goes on sending later records, and the task is not told which record was refused. A
- * record that its topic might refuse is therefore sent alone: no later record follows until its own
- * outcome is known. Such a record also waits for the outcomes of all earlier records, except for records of other topics and aggregates that have been stalled for a second; see {@link Neighbours}. A topic can also have a
- * <i>window</i>, which limits its unacknowledged bytes, and thereby the size of the producer's
- * batches. Records never change places, because Connect commits offsets in the order of sending.
+ * <p>When Kafka refuses a record, the producer goes on sending later records, and the task is not
+ * told which record was refused. A record that its topic might refuse is therefore sent alone: no
+ * later record follows until its own outcome is known. Such a record also waits for the outcomes of
+ * all earlier records, except for records of other topics and aggregates that have been stalled for
+ * a second; see {@link Neighbours}. A topic can also have a <i>window</i>, which limits its
+ * unacknowledged bytes, and thereby the size of the producer's batches. Records never change
+ * places, because Connect commits offsets in the order of sending.
  *
  * <p>A record is <i>released</i> when it leaves the queue for Connect. It is then <i>in flight</i>
  * until it is <i>settled</i>, which means that its outcome is known.
@@ -89,7 +91,9 @@ public final class SendGate {
   }
 
   /**
-   * Makes the gate send two more kinds of record alone: the records that match {@code suspects}, and the next records of each topic in {@code refusingTopics}. Those are the topics that have recently refused a record.
+   * Makes the gate send two more kinds of record alone: the records that match {@code suspects},
+   * and the next records of each topic in {@code refusingTopics}. Those are the topics that have
+   * recently refused a record.
    */
   synchronized void isolate(Predicate<SourceRecord> suspects, List<String> refusingTopics) {
     isSuspect = suspects;
@@ -146,7 +150,9 @@ public final class SendGate {
   }
 
   /**
-   * Whether the gate learns each record's outcome promptly. It is false with {@code transaction.boundary=interval}, because Connect then reports the outcomes only once per interval.
+   * Whether the gate learns each record's outcome promptly. It is false with {@code
+   * transaction.boundary=interval}, because Connect then reports the outcomes only once per
+   * interval.
    */
   public boolean tracksOutcomes() {
     return enabled;
@@ -176,17 +182,21 @@ public final class SendGate {
   /**
    * Waits up to the given time until the gate is open, so that the task can go on sending.
    *
-   * @return whether the gate is open: no record that was sent alone is still in flight, and the first waiting record, if there is one, can be released
+   * @return whether the gate is open: no record that was sent alone is still in flight, and the
+   *     first waiting record, if there is one, can be released
    */
   public synchronized boolean awaitOpen(long maxMillis) throws InterruptedException {
     return await(() -> alone == null && (waiting.isEmpty() || mayReleaseFirst()), maxMillis);
   }
 
   /**
-   * Takes the records that can be sent now from the head of the queue. A record that has to be sent alone is never returned together with other records.
+   * Takes the records that can be sent now from the head of the queue. A record that has to be sent
+   * alone is never returned together with other records.
    */
   synchronized List<SourceRecord> release() {
-    // Limit the size of a poll if its records are sent in one Kafka transaction, so that the transaction does not time out. The first poll is always limited, because the gate learns only after that poll whether the worker uses transactions.
+    // Limit the size of a poll if its records are sent in one Kafka transaction, so that the
+    // transaction does not time out. The first poll is always limited, because the gate learns only
+    // after that poll whether the worker uses transactions.
     boolean isLimited = enabled && (transactional || polls == 1);
     long maxBytes = isLimited ? budget.bytes(ticker.nanos()) : Long.MAX_VALUE;
     long bytes = 0;
@@ -230,7 +240,8 @@ public final class SendGate {
   }
 
   /**
-   * Whether a record has to be sent alone, because it may fail. A heartbeat is never sent alone, because nothing depends on its order.
+   * Whether a record has to be sent alone, because it may fail. A heartbeat is never sent alone,
+   * because nothing depends on its order.
    */
   private boolean isDoubtful(Entry entry) {
     return enabled
@@ -238,7 +249,10 @@ public final class SendGate {
         && (limits.isDoubtful(entry.shape) || isSuspect.test(entry.record));
   }
 
-  /** Puts the last {@code count} released records back at the head of the queue. Call it for the records that Connect has not taken because their batch has ended early. */
+  /**
+   * Puts the last {@code count} released records back at the head of the queue. Call it for the
+   * records that Connect has not taken because their batch has ended early.
+   */
   synchronized void takeBack(int count) {
     for (int left = count; left > 0; left--) {
       Entry entry = requireNonNull(inFlight.newest());
@@ -298,12 +312,16 @@ public final class SendGate {
     return alone == null ? null : alone.record;
   }
 
-  /** Identifies the record that a topic has refused. Returns the record that was sent alone, if no other record in flight can be the refused record. Returns null in all other cases. */
+  /**
+   * Identifies the record that a topic has refused. Returns the record that was sent alone, if no
+   * other record in flight can be the refused record. Returns null in all other cases.
+   */
   synchronized @Nullable SourceRecord aloneIn(String refusingTopic) {
     if (alone == null || refusingTopic.equals(neighbours.heartbeatTopic())) {
       return null;
     }
-    // If only one event is in flight, it must be the refused event, even if an SMT has changed its topic. If several are in flight, the topic names have to match.
+    // If only one event is in flight, it must be the refused event, even if an SMT has changed its
+    // topic. If several are in flight, the topic names have to match.
     boolean isRefused =
         inFlight.eventsBefore(alone).isEmpty()
             || refusingTopic.equals(inspector.topic(alone.record));
@@ -311,8 +329,8 @@ public final class SendGate {
   }
 
   /**
-   * Whether the record is in flight, and all related earlier events are settled. {@link Neighbours} decides
-   * which events are related.
+   * Whether the record is in flight, and all related earlier events are settled. {@link Neighbours}
+   * decides which events are related.
    */
   synchronized boolean isFirstAmongRelated(SourceRecord record) {
     Entry entry = inFlight.get(record);
@@ -327,7 +345,10 @@ public final class SendGate {
     return await(() -> alone == null, maxMillis);
   }
 
-  /** Returns the oldest record in flight. The result is null if no record is in flight, or if the gate does not track outcomes (see {@link #tracksOutcomes}). */
+  /**
+   * Returns the oldest record in flight. The result is null if no record is in flight, or if the
+   * gate does not track outcomes (see {@link #tracksOutcomes}).
+   */
   synchronized @Nullable SourceRecord oldest() {
     Entry oldest = inFlight.oldest();
     return oldest == null || !enabled ? null : oldest.record;

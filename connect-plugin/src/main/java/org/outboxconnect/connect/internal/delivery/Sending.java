@@ -45,7 +45,8 @@ final class Sending implements Batch.Follower {
   private final long startNanos;
 
   /**
-   * The producer's error count just before a record was sent alone. It is NaN if the last batch did not consist of such a record.
+   * The producer's error count just before a record was sent alone. It is NaN if the last batch did
+   * not consist of such a record.
    */
   private double errorsBefore = Double.NaN;
 
@@ -74,7 +75,10 @@ final class Sending implements Batch.Follower {
     this.startNanos = ticker.nanos();
   }
 
-  /** Wraps the records that the gate has just released in a {@link Batch}, which the task's {@code poll} returns to Connect. Returns an empty list if there is nothing to send. */
+  /**
+   * Wraps the records that the gate has just released in a {@link Batch}, which the task's {@code
+   * poll} returns to Connect. Returns an empty list if there is nothing to send.
+   */
   List<SourceRecord> handOver(List<SourceRecord> released) {
     if (released.isEmpty()) {
       return released;
@@ -93,7 +97,8 @@ final class Sending implements Batch.Follower {
 
   /**
    * Asks the task's rules for handling failures ({@code Policy}) what to do with a record that the
-   * gate has released alone. This check sees every suspect, because the gate always releases a suspect alone. A suspect is an event at which an earlier task has failed.
+   * gate has released alone. This check sees every suspect, because the gate always releases a
+   * suspect alone. A suspect is an event at which an earlier task has failed.
    */
   private Action beforeSending(SourceRecord alone) {
     long seconds = TimeUnit.NANOSECONDS.toSeconds(ticker.nanos() - startNanos);
@@ -145,7 +150,10 @@ final class Sending implements Batch.Follower {
     return !source.resends() && worker.hasDropped(record) && probed.contains(record);
   }
 
-  /** Returns the record that an SMT has dropped after a probe, which has made the task fail. The result is null if there is no such record. */
+  /**
+   * Returns the record that an SMT has dropped after a probe, which has made the task fail. The
+   * result is null if there is no such record.
+   */
   @Nullable SourceRecord droppedAfterProbe() {
     return droppedAfterProbe;
   }
@@ -161,7 +169,9 @@ final class Sending implements Batch.Follower {
     // wait for it.
     Diagnosis diagnosis =
         deliveries.unreachableServiceOf(event.topic()).orElseGet(() -> chain.diagnose(record));
-    // If this was an automatic retry of a parked event, park the event again without asking the policy. The retry has to count as a failed attempt, whatever happens to the other events of the topic.
+    // If this was an automatic retry of a parked event, park the event again without asking the
+    // policy. The retry has to count as a failed attempt, whatever happens to the other events of
+    // the topic.
     if (source.parkingOf(record) == Observation.Parking.REPEATED) {
       return Refusal.inChain(diagnosis.cause(), Consequence.PARK);
     }
@@ -222,7 +232,10 @@ final class Sending implements Batch.Follower {
   }
 
   /**
-   * Records the outcome of a record in flight that Connect reports without metadata, which means that the record has not reached Kafka. There are two exceptions. The outcome of a skipped record is recorded later, in {@link #recordEnds}. A record that an SMT has dropped after a probe gets no outcome, because the task fails and parks it.
+   * Records the outcome of a record in flight that Connect reports without metadata, which means
+   * that the record has not reached Kafka. There are two exceptions. The outcome of a skipped
+   * record is recorded later, in {@link #recordEnds}. A record that an SMT has dropped after a
+   * probe gets no outcome, because the task fails and parks it.
    */
   void unsent(SourceRecord record) {
     worker.recordIsUnsent();

@@ -19,9 +19,10 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
 /**
  * Measures for how long the oldest record has been in the producer, and asks Kafka about the state
- * of the topics to explain a long wait, which is called a <i>stall</i>. This class reports a stall to operators as a publish error, but its caller decides what to do about the stall. Neither the pause that a quota
- * imposes nor the time that a record spends in the SMTs and converters is a stall. Only one thread
- * at a time may use it.
+ * of the topics to explain a long wait, which is called a <i>stall</i>. This class reports a stall
+ * to operators as a publish error, but its caller decides what to do about the stall. Neither the
+ * pause that a quota imposes nor the time that a record spends in the SMTs and converters is a
+ * stall. Only one thread at a time may use it.
  */
 // Records are compared by identity. A retried record equals its earlier attempt, so equals() would
 // hide that a new wait has begun.
@@ -32,7 +33,10 @@ final class StallMeter {
   private static final int FIRST_ERROR_SECONDS = 20;
   private static final int SECONDS_PER_ERROR = 60;
 
-  /** A timer that starts when it is created. It can report the elapsed time as a publish error, first after 20 seconds and then once a minute. */
+  /**
+   * A timer that starts when it is created. It can report the elapsed time as a publish error,
+   * first after 20 seconds and then once a minute.
+   */
   private final class Wait {
     final long beganNanos = ticker.nanos();
     long nextErrorSeconds = FIRST_ERROR_SECONDS;
@@ -84,7 +88,10 @@ final class StallMeter {
     this.probing = new Wait();
   }
 
-  /** Checks whether a record is stalled, and returns what it has observed. Call this method about once a second. */
+  /**
+   * Checks whether a record is stalled, and returns what it has observed. Call this method about
+   * once a second.
+   */
   Observation measure() {
     SourceRecord oldestBefore = oldest;
     SourceRecord unfinishedBefore = unfinished;
@@ -118,7 +125,8 @@ final class StallMeter {
     inProducer = new Wait();
     steady = new Wait();
     isSlow = false;
-    // The field probe holds the last test request to Kafka (see askKafka). Forget that request if it has finished, because its answer would be outdated at the next stall.
+    // The field probe holds the last test request to Kafka (see askKafka). Forget that request if
+    // it has finished, because its answer would be outdated at the next stall.
     probe = probe == null || probe.isDone() ? null : probe;
     splitsBefore = worker.metrics.batchSplits();
     return Double.isNaN(splitsBefore)
@@ -177,7 +185,8 @@ final class StallMeter {
       }
       answers = topics.describe(names);
     }
-    // The timer "steady" measures how long Kafka's answers have stayed the same. Restart it if Kafka has not answered, or if the answers have changed. Only faulty
+    // The timer "steady" measures how long Kafka's answers have stayed the same. Restart it if
+    // Kafka has not answered, or if the answers have changed. Only faulty
     // topics are compared, because the set of healthy topics in flight changes all the time.
     if (!hasAnswered || !faultsIn(answers).equals(faultsIn(before))) {
       steady = new Wait();
@@ -228,7 +237,10 @@ final class StallMeter {
     return isMissing ? blockedIn : null;
   }
 
-  /** Whether a record has waited for several seconds, but not yet long enough to be reported as a publish error. Thread-safe. */
+  /**
+   * Whether a record has waited for several seconds, but not yet long enough to be reported as a
+   * publish error. Thread-safe.
+   */
   boolean isSlow() {
     return isSlow;
   }

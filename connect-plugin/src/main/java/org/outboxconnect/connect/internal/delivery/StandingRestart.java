@@ -17,18 +17,21 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides when a connector restarts its tasks, and repeats a restart until every task has answered.
- * The repetition is needed because Connect never retries a task that it could not create, for example because an SMT failed in
- * {@code configure}. This class has no I/O and no thread of its own. Thread-safe.
+ * The repetition is needed because Connect never retries a task that it could not create, for
+ * example because an SMT failed in {@code configure}. This class has no I/O and no thread of its
+ * own. Thread-safe.
  *
  * <p>A task answers, with a {@link RestartAnswer}, as soon as Connect starts it. A task that fails
  * afterwards has therefore answered too. A task of release 0.7.0 never answers, even if it is
  * running. So a silent task, which is a task that has not answered, is restarted only while the
- * database shows it as absent (see {@link Presence}). If the connector is paused, Connect stops its {@code Connector} object, and that ends the repetition.
+ * database shows it as absent (see {@link Presence}). If the connector is paused, Connect stops its
+ * {@code Connector} object, and that ends the repetition.
  */
 public final class StandingRestart {
 
   /**
-   * The task setting that identifies a restart. A new value causes the restart, because Connect restarts a task whose configuration changes, even if that task has failed.
+   * The task setting that identifies a restart. A new value causes the restart, because Connect
+   * restarts a task whose configuration changes, even if that task has failed.
    */
   static final String ID_KEY = "task.restart.id";
 
@@ -42,18 +45,25 @@ public final class StandingRestart {
 
   private static final long MAX_PAUSE_MILLIS = 60_000;
 
-  /** The pause between repetitions is the restart's age divided by this number. The pause stays between the minimum and the maximum above. */
+  /**
+   * The pause between repetitions is the restart's age divided by this number. The pause stays
+   * between the minimum and the maximum above.
+   */
   private static final int AGE_PER_PAUSE = 10;
 
   /**
    * How long the database must show the silent tasks as present before that counts as their answer.
-   * If a task's worker dies, the database keeps the task's session for a while, so the task still appears to be present. This constant is longer than the database keeps such a session.
+   * If a task's worker dies, the database keeps the task's session for a while, so the task still
+   * appears to be present. This constant is longer than the database keeps such a session.
    */
   private static final long PRESENCE_AS_ANSWER_MILLIS = 120_000;
 
   private static final int REMEMBERED_REQUESTS = 256;
 
-  /** Asks the database which of the connector's tasks are present. A task is present if it is using a slot or owns a bucket, and absent if it does neither. */
+  /**
+   * Asks the database which of the connector's tasks are present. A task is present if it is using
+   * a slot or owns a bucket, and absent if it does neither.
+   */
   public interface Presence {
     /** Whether any of these tasks is absent. The result is empty if the database cannot tell. */
     Optional<Boolean> isAnyAbsent(Set<Integer> tasks);
@@ -102,7 +112,8 @@ public final class StandingRestart {
   /**
    * Creates the instance, without restarting anything yet.
    *
-   * @param reconfigure makes Connect ask the connector for the tasks' settings again. Connect restarts the tasks if those settings have changed
+   * @param reconfigure makes Connect ask the connector for the tasks' settings again. Connect
+   *     restarts the tasks if those settings have changed
    */
   public StandingRestart(String connector, Ticker ticker, Runnable reconfigure, Presence presence) {
     this.connector = connector;
@@ -200,7 +211,10 @@ public final class StandingRestart {
     }
   }
 
-  /** Repeats an unanswered restart if its pause has elapsed. Call this method only while the connector is able to receive the tasks' answers. */
+  /**
+   * Repeats an unanswered restart if its pause has elapsed. Call this method only while the
+   * connector is able to receive the tasks' answers.
+   */
   synchronized void repeatIfDue() {
     Unanswered restart = unanswered;
     if (restart == null || now() < restart.dueMillis) {

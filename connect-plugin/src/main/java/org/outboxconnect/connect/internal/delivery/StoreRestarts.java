@@ -42,7 +42,10 @@ public final class StoreRestarts implements AutoCloseable {
     this.store = store;
   }
 
-  /** Starts a thread that polls the store for the tasks' requests and answers, and passes them to {@code restart}. When this instance is closed, the thread closes the store and ends. */
+  /**
+   * Starts a thread that polls the store for the tasks' requests and answers, and passes them to
+   * {@code restart}. When this instance is closed, the thread closes the store and ends.
+   */
   public void listen(StandingRestart restart) {
     start(
         () -> {
@@ -156,8 +159,8 @@ public final class StoreRestarts implements AutoCloseable {
 
   /**
    * Repeats an attempt in the background. The task may already have stopped and closed its store,
-   * in which case nothing else would close the connection that an attempt opens. Each attempt therefore closes the
-   * store again.
+   * in which case nothing else would close the connection that an attempt opens. Each attempt
+   * therefore closes the store again.
    */
   private void resend(Resending resending, Attempt attempt) {
     start(() -> resending.until(() -> isLast(attempt)));

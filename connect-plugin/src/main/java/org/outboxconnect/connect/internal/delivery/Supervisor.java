@@ -86,7 +86,9 @@ final class Supervisor {
   }
 
   /**
-   * Requests a restart if the {@link Verdict}, which is the policy's decision, calls for one. This method reports the verdict's explanation to operators, and the request passes the verdict's history to the new task.
+   * Requests a restart if the {@link Verdict}, which is the policy's decision, calls for one. This
+   * method reports the verdict's explanation to operators, and the request passes the verdict's
+   * history to the new task.
    */
   void restartIfDue(Verdict verdict) {
     Verdict.Restart restart = verdict.restart();

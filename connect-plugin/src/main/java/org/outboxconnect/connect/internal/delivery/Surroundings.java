@@ -5,7 +5,9 @@ import java.util.function.Supplier;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * The dependencies through which a {@link Delivery} reaches the Connect worker, Kafka, the database and the clock. {@link WorkerSetup} supplies the real implementations, and the simulation in the tests supplies substitutes.
+ * The dependencies through which a {@link Delivery} reaches the Connect worker, Kafka, the database
+ * and the clock. {@link WorkerSetup} supplies the real implementations, and the simulation in the
+ * tests supplies substitutes.
  *
  * @param describer asks Kafka about the state of topics; it returns no answers if the producer has
  *     no {@code OutboxInterceptor}

@@ -63,7 +63,9 @@ record TaskEnd(
   }
 
   /**
-   * Whether the task has failed to commit a Kafka transaction. An exactly-once worker commits all sent records before it stops a healthy task. So if records are still in flight when the task stops, the commit has failed.
+   * Whether the task has failed to commit a Kafka transaction. An exactly-once worker commits all
+   * sent records before it stops a healthy task. So if records are still in flight when the task
+   * stops, the commit has failed.
    */
   private boolean hasFailedToCommit() {
     ConnectWorker worker = outside.worker();
@@ -95,7 +97,10 @@ record TaskEnd(
     // the topic.
     boolean isInChain = outside.worker().hasFatalChainError() || outside.worker().isSkipping();
     if (diagnosis.equals(Diagnosis.UNKNOWN) && !isInChain) {
-      // Decide whether the restarted task can tell which events go to this topic. A task can tell if there are no SMTs that could change the topic. A CDC task, for which resends() is false, can tell even with SMTs: when it is configured to park events, it fails if an SMT chooses another topic.
+      // Decide whether the restarted task can tell which events go to this topic. A task can tell
+      // if there are no SMTs that could change the topic. A CDC task, for which resends() is false,
+      // can tell even with SMTs: when it is configured to park events, it fails if an SMT chooses
+      // another topic.
       boolean isRecognizable = !source.resends() || connector.transforms().isEmpty();
       Optional<Observation> ofTopic = ofTopic(inspector.topic(record), isRecognizable);
       if (ofTopic.isPresent()) {
@@ -122,7 +127,8 @@ record TaskEnd(
   }
 
   /**
-   * Returns the error message to report for a task that is stopping without having requested a restart. The result is empty if there is no sign of a failure or of a slow record.
+   * Returns the error message to report for a task that is stopping without having requested a
+   * restart. The result is empty if there is no sign of a failure or of a slow record.
    *
    * @param isSlow whether a record has waited for several seconds
    */

@@ -4,7 +4,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recognizes the pause that a Kafka quota imposes on the producer after a request. The pause can last minutes, and the producer's metrics stop showing it before it is over. This class therefore remembers when the pause will end. Not thread-safe.
+ * Recognizes the pause that a Kafka quota imposes on the producer after a request. The pause can
+ * last minutes, and the producer's metrics stop showing it before it is over. This class therefore
+ * remembers when the pause will end. Not thread-safe.
  */
 final class Throttle {
 
@@ -23,7 +25,8 @@ final class Throttle {
 
   /**
    * Whether a quota is pausing the producer now. Retries and split batches use up the quota too,
-   * but a pause that they cause is not reported here. Retries and splits mean that the producer is stuck, and a reported pause would hide that from the caller.
+   * but a pause that they cause is not reported here. Retries and splits mean that the producer is
+   * stuck, and a reported pause would hide that from the caller.
    */
   boolean isPausing(long nowMillis) {
     double sent = producer.value("record-send-total") - producer.value("record-retry-total");

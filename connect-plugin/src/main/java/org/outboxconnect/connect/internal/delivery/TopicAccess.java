@@ -8,7 +8,8 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 /**
  * What a task concludes about writing to a topic, and to each of its partitions.
  *
- * @param partitions the topic's number of partitions, or 1 if the task has to treat all partitions alike
+ * @param partitions the topic's number of partitions, or 1 if the task has to treat all partitions
+ *     alike
  * @param unavailable the partitions that accept no record
  */
 public record TopicAccess(Access access, int partitions, Set<Integer> unavailable) {

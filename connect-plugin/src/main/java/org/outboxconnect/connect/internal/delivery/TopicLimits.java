@@ -8,10 +8,14 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Settings;
 
 /**
- * Keeps what the {@link SendGate}, the task's send queue, knows about each topic. That includes which kinds of record the topic has accepted, and how much of the topic's window is in use. A <i>window</i> is a limit on the topic's bytes in flight. If a topic might refuse a record, the gate sends that record alone: no later record
- * follows until its outcome is known. Not thread-safe.
+ * Keeps what the {@link SendGate}, the task's send queue, knows about each topic. That includes
+ * which kinds of record the topic has accepted, and how much of the topic's window is in use. A
+ * <i>window</i> is a limit on the topic's bytes in flight. If a topic might refuse a record, the
+ * gate sends that record alone: no later record follows until its outcome is known. Not
+ * thread-safe.
  *
- * <p>A broker can refuse an individual record for three reasons: its size, a missing key or its timestamp.
+ * <p>A broker can refuse an individual record for three reasons: its size, a missing key or its
+ * timestamp.
  */
 final class TopicLimits {
 
@@ -21,11 +25,15 @@ final class TopicLimits {
    */
   static final int SMALL = 1_024;
 
-  /** The number of bytes that is added to a record's size, to allow for the headers and the framing that the record gets after it has left the gate. */
+  /**
+   * The number of bytes that is added to a record's size, to allow for the headers and the framing
+   * that the record gets after it has left the gate.
+   */
   static final int OVERHEAD = 256;
 
   /**
-   * A larger allowance than {@link #OVERHEAD}, which also covers further headers, such as those of CloudEvents.
+   * A larger allowance than {@link #OVERHEAD}, which also covers further headers, such as those of
+   * CloudEvents.
    */
   private static final int MOST_OVERHEAD = 4_096;
 
@@ -35,16 +43,19 @@ final class TopicLimits {
   private static final long RECENT_MILLIS = 60_000;
 
   /**
-   * How many of a topic's records are sent alone after that topic has refused an unidentified record (see {@link #distrust}). The number is large enough to reach the
-   * record that caused the refusal, wherever it was in a refused batch or an aborted transaction.
+   * How many of a topic's records are sent alone after that topic has refused an unidentified
+   * record (see {@link #distrust}). The number is large enough to reach the record that caused the
+   * refusal, wherever it was in a refused batch or an aborted transaction.
    */
   private static final int SUSPECTS = 10_000;
 
   /**
    * The properties for which a topic can refuse a record.
    *
-   * @param topic the record's topic, or null if the record need not be checked against any limit of that topic
-   * @param ageMillis the age of the record's timestamp, which is negative for a timestamp in the future
+   * @param topic the record's topic, or null if the record need not be checked against any limit of
+   *     that topic
+   * @param ageMillis the age of the record's timestamp, which is negative for a timestamp in the
+   *     future
    */
   record Shape(@Nullable String topic, long size, boolean isKeyless, long ageMillis) {}
 
@@ -75,8 +86,8 @@ final class TopicLimits {
 
   /**
    * Drops the assumption that every topic accepts small records, and uses the topics' actual
-   * settings. A task that parks refused events needs this, because it must always be able to tell which record was
-   * refused.
+   * settings. A task that parks refused events needs this, because it must always be able to tell
+   * which record was refused.
    */
   void assumeNothing(TopicWatch facts) {
     watch = facts;
@@ -107,7 +118,10 @@ final class TopicLimits {
     return new Shape(matters ? inspector.topic(record) : null, size, isKeyless, age);
   }
 
-  /** Whether the topic might refuse this record although it has accepted the previous records. The gate sends such a record alone. */
+  /**
+   * Whether the topic might refuse this record although it has accepted the previous records. The
+   * gate sends such a record alone.
+   */
   boolean isDoubtful(Shape shape) {
     String topic = shape.topic;
     if (topic == null) {
@@ -134,7 +148,10 @@ final class TopicLimits {
   }
 
   /**
-   * Whether a timestamp is more than twice as far from the present as any timestamp that the topic has accepted. The factor of two is for a relay that is falling behind, where each record is a little older than the previous record. Without the factor, such a relay would send every record alone.
+   * Whether a timestamp is more than twice as far from the present as any timestamp that the topic
+   * has accepted. The factor of two is for a relay that is falling behind, where each record is a
+   * little older than the previous record. Without the factor, such a relay would send every record
+   * alone.
    */
   private static boolean isUnusualTime(Shape shape, Accepted so) {
     long proven = shape.ageMillis < 0 ? so.leadMillis : so.ageMillis;

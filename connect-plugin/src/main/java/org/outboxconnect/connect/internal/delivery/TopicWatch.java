@@ -34,18 +34,26 @@ public final class TopicWatch implements ExistingTopics.Source {
   static final int REFRESH_SECONDS = 5;
   private static final int MAX_TOPICS = 10_000;
 
-  /** The maximum age of an answer from which this class predicts that Kafka will refuse a record. If the last answer is older, Kafka is asked again first. */
+  /**
+   * The maximum age of an answer from which this class predicts that Kafka will refuse a record. If
+   * the last answer is older, Kafka is asked again first.
+   */
   private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** After Kafka has failed to answer, {@link #ask} sends no request for this long. Each unanswered request would block the task's thread. */
+  /**
+   * After Kafka has failed to answer, {@link #ask} sends no request for this long. Each unanswered
+   * request would block the task's thread.
+   */
   private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /** The most by which the worker's clock is assumed to differ from the broker's. */
   private static final long SKEW_MILLIS = 60_000;
 
-  /** Kafka's last answer about one topic.
+  /**
+   * Kafka's last answer about one topic.
    *
-   * @param access whether the topic can be written to. The task concludes this from the last answer, the answer before it, and the {@link History} that earlier tasks have passed on
+   * @param access whether the topic can be written to. The task concludes this from the last
+   *     answer, the answer before it, and the {@link History} that earlier tasks have passed on
    * @param mostPartitions the highest number of partitions in any answer; 0 if the topic has not
    *     existed in any answer
    */
@@ -105,7 +113,9 @@ public final class TopicWatch implements ExistingTopics.Source {
   }
 
   /**
-   * Returns whether a topic can be written to. For a topic that does not exist, the result is {@code UNKNOWN} at first, because sending a record may create the topic. The result becomes {@code MISSING} once the topic has been passed to {@link #notCreated}.
+   * Returns whether a topic can be written to. For a topic that does not exist, the result is
+   * {@code UNKNOWN} at first, because sending a record may create the topic. The result becomes
+   * {@code MISSING} once the topic has been passed to {@link #notCreated}.
    */
   public TopicAccess access(String topic) {
     TopicAccess concluded = known(topic).access;
@@ -118,7 +128,10 @@ public final class TopicWatch implements ExistingTopics.Source {
     notCreated.addAll(topics);
   }
 
-  /** Returns how often a topic or a partition has stopped being denied, missing or unavailable. When this number changes, the task checks whether it can send its held events. */
+  /**
+   * Returns how often a topic or a partition has stopped being denied, missing or unavailable. When
+   * this number changes, the task checks whether it can send its held events.
+   */
   public long returns() {
     return returns.get();
   }
@@ -158,7 +171,9 @@ public final class TopicWatch implements ExistingTopics.Source {
   }
 
   /**
-   * Returns the limit of the topic that a record violates, or null. The size check counts only the value's bytes. It thus underestimates the record's size, so that it never predicts a refusal that would not happen.
+   * Returns the limit of the topic that a record violates, or null. The size check counts only the
+   * value's bytes. It thus underestimates the record's size, so that it never predicts a refusal
+   * that would not happen.
    */
   private @Nullable Violation refusal(
       String topic,
@@ -196,7 +211,9 @@ public final class TopicWatch implements ExistingTopics.Source {
    * Whether a record's timestamp, given as its age, is further in the past or the future than the
    * topic accepts.
    *
-   * @param certainty how to allow for a difference between the worker's and the broker's clocks. Pass 1 to ask whether the age certainly exceeds a limit, and -1 to ask whether it may exceed a limit
+   * @param certainty how to allow for a difference between the worker's and the broker's clocks.
+   *     Pass 1 to ask whether the age certainly exceeds a limit, and -1 to ask whether it may
+   *     exceed a limit
    */
   static boolean isUntimely(Settings settings, long ageMillis, int certainty) {
     long limit = ageMillis < 0 ? settings.maxLeadMillis() : settings.maxAgeMillis();
@@ -205,7 +222,9 @@ public final class TopicWatch implements ExistingTopics.Source {
   }
 
   /**
-   * Returns a topic's settings without blocking, or null if they are not known. The result is also null if this class predicts no refusals. That is the case with polling, and if the connector's SMTs or converter may change a record's topic or value.
+   * Returns a topic's settings without blocking, or null if they are not known. The result is also
+   * null if this class predicts no refusals. That is the case with polling, and if the connector's
+   * SMTs or converter may change a record's topic or value.
    */
   @Nullable Settings settings(String topic) {
     Known last = known.get(topic);
@@ -255,7 +274,9 @@ public final class TopicWatch implements ExistingTopics.Source {
   TopicFacts ask(String topic) {
     if (known.size() >= MAX_TOPICS) {
       known.clear();
-      // refresh() does not ask about the cleared topics, so it would miss their recovery. Incrementing the counter makes the task check its held events, and thereby ask about their topics again.
+      // refresh() does not ask about the cleared topics, so it would miss their recovery.
+      // Incrementing the counter makes the task check its held events, and thereby ask about their
+      // topics again.
       returns.incrementAndGet();
     }
     known.putIfAbsent(topic, unknown());
@@ -278,7 +299,10 @@ public final class TopicWatch implements ExistingTopics.Source {
     }
   }
 
-  /** Asks Kafka about the topics, and stores and returns its answers. The result omits the topics about which Kafka does not answer. */
+  /**
+   * Asks Kafka about the topics, and stores and returns its answers. The result omits the topics
+   * about which Kafka does not answer.
+   */
   Map<String, TopicFacts> describe(Set<String> topics) {
     long askedNanos = ticker.nanos();
     try {
@@ -319,7 +343,9 @@ public final class TopicWatch implements ExistingTopics.Source {
   }
 
   /**
-   * Returns a copy of the facts that ignores partitions which have only just become unavailable. A partition counts as unavailable only if it was not healthy in the previous answer either. A single answer is not enough, because it can come from the middle of a leader election.
+   * Returns a copy of the facts that ignores partitions which have only just become unavailable. A
+   * partition counts as unavailable only if it was not healthy in the previous answer either. A
+   * single answer is not enough, because it can come from the middle of a leader election.
    */
   private static TopicFacts confirmed(TopicFacts facts, TopicFacts previous) {
     if (facts.access() != Access.UNAVAILABLE || !exists(previous)) {
@@ -337,7 +363,10 @@ public final class TopicWatch implements ExistingTopics.Source {
         new Partitions(partitions.count(), unavailable, partitions.doubtful()));
   }
 
-  /** Returns whether a topic can be written to, judging by one answer of Kafka and by the faults that earlier tasks have noted in the {@link History}. It does not block. */
+  /**
+   * Returns whether a topic can be written to, judging by one answer of Kafka and by the faults
+   * that earlier tasks have noted in the {@link History}. It does not block.
+   */
   TopicAccess conclude(String topic, TopicFacts facts) {
     History.Note note = history.topics().get(topic);
     Set<Integer> unavailable = new HashSet<>(facts.partitions().unavailable());

@@ -3,8 +3,10 @@ package org.outboxconnect.connect.internal.delivery;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits a Kafka transaction to about the bytes that were sent in the last five seconds. The limit matters if a Kafka quota throttles the producer. A transaction with all records of a full poll would then exceed {@code transaction.timeout.ms}, and would do so again after each restart. Without a
- * quota, the limit doubles with each transaction. Not thread-safe.
+ * Limits a Kafka transaction to about the bytes that were sent in the last five seconds. The limit
+ * matters if a Kafka quota throttles the producer. A transaction with all records of a full poll
+ * would then exceed {@code transaction.timeout.ms}, and would do so again after each restart.
+ * Without a quota, the limit doubles with each transaction. Not thread-safe.
  */
 final class TransactionBudget {
 

@@ -15,7 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects a task's {@link Delivery}, which takes the task's records to Kafka, to a real Kafka Connect worker. A task must create this object in its constructor. Connect then creates the task's producer on the same thread, which is how {@link ProducerLink} matches the producer to the task.
+ * Connects a task's {@link Delivery}, which takes the task's records to Kafka, to a real Kafka
+ * Connect worker. A task must create this object in its constructor. Connect then creates the
+ * task's producer on the same thread, which is how {@link ProducerLink} matches the producer to the
+ * task.
  */
 public final class WorkerSetup {
 
@@ -31,7 +34,8 @@ public final class WorkerSetup {
   public record Task(Map<String, String> settings, int index, SourceTaskContext context) {}
 
   /**
-   * Creates and starts the task's {@link Delivery}. Call this method on the task's thread, because it also sets the thread-local state that the SMTs and the converter use on that thread.
+   * Creates and starts the task's {@link Delivery}. Call this method on the task's thread, because
+   * it also sets the thread-local state that the SMTs and the converter use on that thread.
    */
   public Delivery start(
       Task task, EventInspector inspector, EventSource source, Feedback feedback) {
@@ -62,7 +66,9 @@ public final class WorkerSetup {
   }
 
   private ConnectWorker observe(Task task) {
-    // Look up the producer's JMX metrics by the client ID that follows from the connector's settings. The producer's actual client ID is not used, because the worker may give all its producers the same ID. The metrics under that ID could then belong to another task.
+    // Look up the producer's JMX metrics by the client ID that follows from the connector's
+    // settings. The producer's actual client ID is not used, because the worker may give all its
+    // producers the same ID. The metrics under that ID could then belong to another task.
     String clientId = ProducerMetrics.clientId(task.settings, task.index);
     ProducerLink link = claim.link();
     ConnectWorker worker =
@@ -91,7 +97,9 @@ public final class WorkerSetup {
   }
 
   /**
-   * Tests whether Kafka is reachable, and returns once the brokers have answered. The test looks up a dummy source offset. That lookup needs the brokers, because Connect reads its offsets topic to the end before it answers.
+   * Tests whether Kafka is reachable, and returns once the brokers have answered. The test looks up
+   * a dummy source offset. That lookup needs the brokers, because Connect reads its offsets topic
+   * to the end before it answers.
    */
   private static void probeKafka(SourceTaskContext context) {
     context.offsetStorageReader().offset(Map.of("outbox", "probe"));
@@ -103,7 +111,9 @@ public final class WorkerSetup {
     final ExecutorService probes;
 
     Threads(String connector) {
-      // Use four threads, because each of four jobs can block during an outage. One job is probeKafka. Delivery schedules the other three, which watch for stuck records, ask Kafka about the topics, and report errors.
+      // Use four threads, because each of four jobs can block during an outage. One job is
+      // probeKafka. Delivery schedules the other three, which watch for stuck records, ask Kafka
+      // about the topics, and report errors.
       watchers =
           Executors.newScheduledThreadPool(4, Daemons.named("outbox-stall-watch-" + connector));
       probes = Executors.newSingleThreadExecutor(Daemons.named("outbox-probes-" + connector));

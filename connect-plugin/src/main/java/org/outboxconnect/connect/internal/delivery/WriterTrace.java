@@ -16,13 +16,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Makes an event's trace context current on the task's thread while Connect sends its record.
- * OpenTelemetry's producer interceptor and Java agent replace the record's header {@code traceparent} with a child of the current
- * span. If no span were current, they would start a new trace, and the record would lose its link
- * to the writer's trace.
+ * OpenTelemetry's producer interceptor and Java agent replace the record's header {@code
+ * traceparent} with a child of the current span. If no span were current, they would start a new
+ * trace, and the record would lose its link to the writer's trace.
  *
  * <p>The alternative, which the embedded relay uses, is to restore the original header after
- * OpenTelemetry has replaced it. That is not done here, because it would need a {@code producer.override} setting in the connector's configuration. <p>This class calls OpenTelemetry by reflection, because the current
- * context belongs to the worker's copy of the OpenTelemetry API, not to this plugin.
+ * OpenTelemetry has replaced it. That is not done here, because it would need a {@code
+ * producer.override} setting in the connector's configuration.
+ *
+ * <p>This class calls OpenTelemetry by reflection, because the current context belongs to the
+ * worker's copy of the OpenTelemetry API, not to this plugin.
  */
 public final class WriterTrace {
 
@@ -56,7 +59,9 @@ public final class WriterTrace {
   }
 
   /**
-   * Reads the trace context from the headers with which a record will be sent, and makes that context current. This method has no effect on a thread that has not called {@link #start}, such as the thread of another connector's task.
+   * Reads the trace context from the headers with which a record will be sent, and makes that
+   * context current. This method has no effect on a thread that has not called {@link #start}, such
+   * as the thread of another connector's task.
    */
   public static void enter(Headers headers) {
     WriterTrace trace = OF_TASK.get();
@@ -77,7 +82,8 @@ public final class WriterTrace {
   }
 
   /**
-   * Undoes {@link #enter}, so that the queries which the task runs after the send do not appear in the writer's trace.
+   * Undoes {@link #enter}, so that the queries which the task runs after the send do not appear in
+   * the writer's trace.
    */
   static void leave() {
     WriterTrace trace = OF_TASK.get();

@@ -8,9 +8,12 @@ import java.util.TreeSet;
 /**
  * A snapshot of the conditions that can delay a running {@link InboxConsumer}.
  *
- * @param handlerTime how long the current call of the handler has run; zero if the handler is not running
- * @param waitingPartitions the partitions that are paused because the handler depends on a service that is down. Each name has the form {@code topic-0}
- * @param missingTopics the topics that do not exist, or for which the consumer lacks Kafka's DESCRIBE permission
+ * @param handlerTime how long the current call of the handler has run; zero if the handler is not
+ *     running
+ * @param waitingPartitions the partitions that are paused because the handler depends on a service
+ *     that is down. Each name has the form {@code topic-0}
+ * @param missingTopics the topics that do not exist, or for which the consumer lacks Kafka's
+ *     DESCRIBE permission
  */
 public record ConsumerState(
     Duration handlerTime, Set<String> waitingPartitions, Set<String> missingTopics) {
@@ -24,7 +27,10 @@ public record ConsumerState(
     missingTopics = Collections.unmodifiableSet(new TreeSet<>(missingTopics));
   }
 
-  /** Combines the states of two consumers. The result has the longer handler time, and the partitions and topics of both. */
+  /**
+   * Combines the states of two consumers. The result has the longer handler time, and the
+   * partitions and topics of both.
+   */
   public ConsumerState merge(ConsumerState other) {
     return new ConsumerState(
         handlerTime.compareTo(other.handlerTime) < 0 ? other.handlerTime : handlerTime,

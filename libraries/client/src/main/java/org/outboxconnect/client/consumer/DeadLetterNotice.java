@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
  * A record that has just been dead-lettered.
  *
  * @param message the decoded record; null if the record has no valid ID or key
- * @param failure the handler's last exception; null if the handler has not thrown one for this record in this process. The exception's message may quote the payload
+ * @param failure the handler's last exception; null if the handler has not thrown one for this
+ *     record in this process. The exception's message may quote the payload
  */
 public record DeadLetterNotice(
     String consumer,

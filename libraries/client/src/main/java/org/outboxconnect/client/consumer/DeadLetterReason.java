@@ -12,6 +12,9 @@ public enum DeadLetterReason {
   /** The record has no valid ID, or its payload cannot be read. It was not retried. */
   UNREADABLE,
 
-  /** An earlier record with the same key was dead-lettered, and the policy is {@link KeyPolicy#WAIT}. */
+  /**
+   * An earlier record with the same key was dead-lettered, and the policy is {@link
+   * KeyPolicy#WAIT}.
+   */
   WAITS
 }

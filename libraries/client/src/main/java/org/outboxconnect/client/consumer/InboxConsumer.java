@@ -23,14 +23,19 @@ import org.outboxconnect.contract.internal.Backoff;
  * Reads topics in a consumer group and applies each message once. The handler's writes and the
  * inbox row commit in one durable transaction, and the offset is committed afterwards.
  *
- * <p>{@link #run} polls on the calling thread. The handler runs on a second thread, so the handler may take longer than {@code max.poll.interval.ms}. A rebalance or shutdown waits for the handler's open transaction for up to half of that interval, but no longer than 30 seconds.
+ * <p>{@link #run} polls on the calling thread. The handler runs on a second thread, so the handler
+ * may take longer than {@code max.poll.interval.ms}. A rebalance or shutdown waits for the
+ * handler's open transaction for up to half of that interval, but no longer than 30 seconds.
  *
  * <p>A {@link FailurePolicy} decides what a handler's exception means. Ordinarily, a failing record
- * is tried {@link Builder#attempts} times, and that count survives a crash. The record then goes to the dead-letter
- * topic and has a row in {@code inbox_parked} until {@link DeadLetters#redrive} applies it. During an outage of the database, the brokers or the {@link PayloadStore}, the consumer retries indefinitely, and those retries do not count as attempts.
- * However, if the database connection breaks three times in a row while the handler runs, that
- * counts as a failure of the handler. If the database is restored or a topic is recreated, the
- * consumer goes back to earlier offsets. If the process crashes while records are in flight, the consumer that takes over the partition processes those records one at a time.
+ * is tried {@link Builder#attempts} times, and that count survives a crash. The record then goes to
+ * the dead-letter topic and has a row in {@code inbox_parked} until {@link DeadLetters#redrive}
+ * applies it. During an outage of the database, the brokers or the {@link PayloadStore}, the
+ * consumer retries indefinitely, and those retries do not count as attempts. However, if the
+ * database connection breaks three times in a row while the handler runs, that counts as a failure
+ * of the handler. If the database is restored or a topic is recreated, the consumer goes back to
+ * earlier offsets. If the process crashes while records are in flight, the consumer that takes over
+ * the partition processes those records one at a time.
  */
 public final class InboxConsumer implements AutoCloseable {
 
@@ -68,7 +73,8 @@ public final class InboxConsumer implements AutoCloseable {
    * #run} has ended, or after a minute. A handler that takes too long is interrupted and its
    * statement is cancelled; that does not count as an attempt.
    *
-   * <p>Any thread may call this method, also more than once. If a handler or listener calls it, it returns without waiting for the consumer to stop.
+   * <p>Any thread may call this method, also more than once. If a handler or listener calls it, it
+   * returns without waiting for the consumer to stop.
    */
   @Override
   public void close() {
@@ -87,17 +93,21 @@ public final class InboxConsumer implements AutoCloseable {
 
     private Builder() {}
 
-    /** Sets the name under which the consumer records messages in the inbox. Never change the name, because messages that were recorded under the old name would not be recognized as duplicates. The default is the {@code group.id}. */
+    /**
+     * Sets the name under which the consumer records messages in the inbox. Never change the name,
+     * because messages that were recorded under the old name would not be recognized as duplicates.
+     * The default is the {@code group.id}.
+     */
     public Builder name(String name) {
       options.name = requireNonNull(name, "name");
       return this;
     }
 
     /**
-     * Sets the Kafka consumer's settings. The producer that sends dead letters uses them too. {@code max.poll.records} is
-     * the batch size. The defaults are {@code auto.offset.reset=earliest}, {@code
-     * isolation.level=read_committed} and {@code allow.auto.create.topics=false}. Dead letters are
-     * sent compressed.
+     * Sets the Kafka consumer's settings. The producer that sends dead letters uses them too.
+     * {@code max.poll.records} is the batch size. The defaults are {@code
+     * auto.offset.reset=earliest}, {@code isolation.level=read_committed} and {@code
+     * allow.auto.create.topics=false}. Dead letters are sent compressed.
      *
      * @throws IllegalArgumentException if {@code bootstrap.servers} or {@code group.id} is missing,
      *     or a deserializer or auto-commit is set
@@ -122,24 +132,35 @@ public final class InboxConsumer implements AutoCloseable {
       return this;
     }
 
-    /** Lets a framework, such as Spring, begin and commit the consumer's transactions. {@link #dataSource} is then not needed or used. */
+    /**
+     * Lets a framework, such as Spring, begin and commit the consumer's transactions. {@link
+     * #dataSource} is then not needed or used.
+     */
     public Builder transactions(TransactionRunner runner) {
       options.transactions = requireNonNull(runner, "runner");
       return this;
     }
 
-    /** Names the database schema that contains the inbox tables. By default, the tables are found through the connection's search path. */
+    /**
+     * Names the database schema that contains the inbox tables. By default, the tables are found
+     * through the connection's search path.
+     */
     public Builder schema(String name) {
       options.schema = requireNonNull(name, "name");
       return this;
     }
 
     /**
-     * Makes the consumer accept this topic's records even if their header {@code id} is not a UUID. The consumer derives a UUID from that header with {@link MessageIds#of}. This is needed only for records that a product other than Outbox Connect publishes. If your own
-     * outbox table is adopted, so that a trigger forwards its rows to Outbox Connect, its records
-     * already carry a UUID in {@code eventId}. All IDs on the topic that are not UUIDs must come from the same table.
+     * Makes the consumer accept this topic's records even if their header {@code id} is not a UUID.
+     * The consumer derives a UUID from that header with {@link MessageIds#of}. This is needed only
+     * for records that a product other than Outbox Connect publishes. If your own outbox table is
+     * adopted, so that a trigger forwards its rows to Outbox Connect, its records already carry a
+     * UUID in {@code eventId}. All IDs on the topic that are not UUIDs must come from the same
+     * table.
      *
-     * @param source a fixed name for the table that issues the IDs. The derived UUIDs depend on this name, so after a change, messages that were applied before are not recognized as duplicates
+     * @param source a fixed name for the table that issues the IDs. The derived UUIDs depend on
+     *     this name, so after a change, messages that were applied before are not recognized as
+     *     duplicates
      */
     public Builder idSource(String topic, String source) {
       // This call only validates the source name: it throws if the name is blank.
@@ -184,9 +205,9 @@ public final class InboxConsumer implements AutoCloseable {
     }
 
     /**
-     * Sets a filter that selects the messages for the handler. By default, the handler gets all messages. A rejected message gets no inbox row, so
-     * a later version of the handler can receive it after an offset reset. Each rejected event
-     * type is logged once.
+     * Sets a filter that selects the messages for the handler. By default, the handler gets all
+     * messages. A rejected message gets no inbox row, so a later version of the handler can receive
+     * it after an offset reset. Each rejected event type is logged once.
      */
     public Builder filter(Predicate<InboxMessage> filter) {
       options.filter = requireNonNull(filter, "filter");
@@ -202,16 +223,22 @@ public final class InboxConsumer implements AutoCloseable {
       return this;
     }
 
-    /** Sets the policy that decides whether the consumer retries, waits or dead-letters the record after an exception from the handler. The default is {@link FailurePolicy#standard}. */
+    /**
+     * Sets the policy that decides whether the consumer retries, waits or dead-letters the record
+     * after an exception from the handler. The default is {@link FailurePolicy#standard}.
+     */
     public Builder failurePolicy(FailurePolicy policy) {
       options.failurePolicy = requireNonNull(policy, "policy");
       return this;
     }
 
     /**
-     * Sets how long a partition waits during an outage of a service that the handler depends on. After this time, the handler's failures count as attempts; see {@link FailureAction#WAIT}. The default is 10 minutes, and zero turns
-     * the waiting off. The time starts again when the handler succeeds, and when the partition is
-     * assigned to another consumer. If an outage lasts for the whole time, the records that were in the topic during that outage do not wait again in a later outage.
+     * Sets how long a partition waits during an outage of a service that the handler depends on.
+     * After this time, the handler's failures count as attempts; see {@link FailureAction#WAIT}.
+     * The default is 10 minutes, and zero turns the waiting off. The time starts again when the
+     * handler succeeds, and when the partition is assigned to another consumer. If an outage lasts
+     * for the whole time, the records that were in the topic during that outage do not wait again
+     * in a later outage.
      */
     public Builder maxWait(Duration maxWait) {
       options.maxWait = maxWait.isZero() ? maxWait : positive(maxWait, "maxWait");
@@ -219,7 +246,8 @@ public final class InboxConsumer implements AutoCloseable {
     }
 
     /**
-     * Sets how long a call of the handler may run before the consumer logs it as slow, with its stack trace. The default is one minute.
+     * Sets how long a call of the handler may run before the consumer logs it as slow, with its
+     * stack trace. The default is one minute.
      */
     public Builder slowAfter(Duration time) {
       options.slowAfter = positive(time, "slowAfter");
@@ -227,7 +255,10 @@ public final class InboxConsumer implements AutoCloseable {
     }
 
     /**
-     * Sets a time limit for each call of the handler. There is no limit by default. When a call exceeds the limit, the consumer interrupts it, cancels its SQL statement and counts a failure. If the call ignores the interrupt, the consumer aborts its database connection 5 seconds later. The consumer is still blocked until that call returns.
+     * Sets a time limit for each call of the handler. There is no limit by default. When a call
+     * exceeds the limit, the consumer interrupts it, cancels its SQL statement and counts a
+     * failure. If the call ignores the interrupt, the consumer aborts its database connection 5
+     * seconds later. The consumer is still blocked until that call returns.
      */
     public Builder timeout(Duration timeout) {
       options.timeout = positive(timeout, "timeout");
@@ -235,7 +266,10 @@ public final class InboxConsumer implements AutoCloseable {
     }
 
     /**
-     * Makes the consumer redrive the dead letters of its assigned partitions at this interval. It skips the dead letters that are unreadable, and those whose last attempt crashed the process. An idle consumer checks every 10 seconds whether a redrive is due. This setting needs inbox migration V6, and Kafka's READ permission on the dead-letter topic.
+     * Makes the consumer redrive the dead letters of its assigned partitions at this interval. It
+     * skips the dead letters that are unreadable, and those whose last attempt crashed the process.
+     * An idle consumer checks every 10 seconds whether a redrive is due. This setting needs inbox
+     * migration V6, and Kafka's READ permission on the dead-letter topic.
      */
     public Builder redriveEvery(Duration interval) {
       options.redriveInterval = positive(interval, "redriveEvery");
@@ -243,14 +277,19 @@ public final class InboxConsumer implements AutoCloseable {
     }
 
     /**
-     * Sets a callback that runs after each dead letter has been committed. The callback runs on the handler's thread, outside any transaction. If the process crashes after the commit, the callback may never run for that dead letter.
+     * Sets a callback that runs after each dead letter has been committed. The callback runs on the
+     * handler's thread, outside any transaction. If the process crashes after the commit, the
+     * callback may never run for that dead letter.
      */
     public Builder onDeadLetter(Consumer<DeadLetterNotice> callback) {
       options.onDeadLetter = requireNonNull(callback, "callback");
       return this;
     }
 
-    /** Sets whether the log includes the message text of a handler's exceptions. This is off by default, because that text may quote payloads. */
+    /**
+     * Sets whether the log includes the message text of a handler's exceptions. This is off by
+     * default, because that text may quote payloads.
+     */
     public Builder logExceptionMessages(boolean log) {
       options.logsMessages = log;
       return this;
@@ -266,7 +305,9 @@ public final class InboxConsumer implements AutoCloseable {
     }
 
     /**
-     * Sets how many records one transaction applies. By default, a transaction of a {@link #batchHandler} applies all records of a poll. A transaction of a {@link #handler} applies as many records as that handler processes in about 100 ms.
+     * Sets how many records one transaction applies. By default, a transaction of a {@link
+     * #batchHandler} applies all records of a poll. A transaction of a {@link #handler} applies as
+     * many records as that handler processes in about 100 ms.
      */
     public Builder transactionPer(TransactionPer transactionPer) {
       options.transactionPer = requireNonNull(transactionPer, "transactionPer");
@@ -276,9 +317,14 @@ public final class InboxConsumer implements AutoCloseable {
     /**
      * Handles the records of up to this many keys at the same time, even if they are in the same
      * partition. It is off by default. The records of a key still run in order, each in its own
-     * transaction, and the records of a partition that have no key are treated as if they shared one key. While a record waits for a retry, only the later records with the same key are delayed.
+     * transaction, and the records of a partition that have no key are treated as if they shared
+     * one key. While a record waits for a retry, only the later records with the same key are
+     * delayed.
      *
-     * <p>The handler, the filter and the context must be thread-safe, and the connection pool should have {@code keys + 1} connections. The consumer buffers up to 20,000 unprocessed records or 32 MiB. Each assigned partition gets an equal share of that buffer, and is paused while its share is full.
+     * <p>The handler, the filter and the context must be thread-safe, and the connection pool
+     * should have {@code keys + 1} connections. The consumer buffers up to 20,000 unprocessed
+     * records or 32 MiB. Each assigned partition gets an equal share of that buffer, and is paused
+     * while its share is full.
      *
      * @param keys from 1 to 1,024
      */
@@ -292,7 +338,10 @@ public final class InboxConsumer implements AutoCloseable {
       return this;
     }
 
-    /** Sets how many times a record is tried before it is dead-lettered. The default is 5. Only attempts in which the record is processed by itself are counted. */
+    /**
+     * Sets how many times a record is tried before it is dead-lettered. The default is 5. Only
+     * attempts in which the record is processed by itself are counted.
+     */
     public Builder attempts(int attempts) {
       if (attempts < 1) {
         throw new IllegalArgumentException(
@@ -303,7 +352,10 @@ public final class InboxConsumer implements AutoCloseable {
       return this;
     }
 
-    /** Sets the delay between retries, which starts at {@code first} and doubles up to {@code longest}. The defaults are 1 second and 30 seconds. */
+    /**
+     * Sets the delay between retries, which starts at {@code first} and doubles up to {@code
+     * longest}. The defaults are 1 second and 30 seconds.
+     */
     public Builder backoff(Duration first, Duration longest) {
       if (first.isNegative() || first.isZero() || longest.compareTo(first) < 0) {
         throw new IllegalArgumentException(
@@ -331,14 +383,17 @@ public final class InboxConsumer implements AutoCloseable {
     }
 
     /**
-     * Sets the storage, such as S3, to which the writer uploads large payloads. The record of such an event carries only a reference, and the consumer fetches the payload, which may have up to 64 MiB. If no payload store is set, such a record is dead-lettered.
+     * Sets the storage, such as S3, to which the writer uploads large payloads. The record of such
+     * an event carries only a reference, and the consumer fetches the payload, which may have up to
+     * 64 MiB. If no payload store is set, such a record is dead-lettered.
      */
     public Builder payloadStore(PayloadStore store) {
       return payloadStore(store, StoredPayloads.NONE.maxBytes());
     }
 
     /**
-     * Sets the payload store like {@link #payloadStore(PayloadStore)}, but with a custom size limit. The consumer verifies the size and checksum of each payload that it fetches.
+     * Sets the payload store like {@link #payloadStore(PayloadStore)}, but with a custom size
+     * limit. The consumer verifies the size and checksum of each payload that it fetches.
      *
      * @param maxBytes the size limit. A record with a larger payload is dead-lettered. If the
      *     payloads of a batch together exceed the limit, the batch is processed one record at a
@@ -364,7 +419,9 @@ public final class InboxConsumer implements AutoCloseable {
     /**
      * Creates the consumer, without connecting.
      *
-     * @throws IllegalStateException if the Kafka settings, the topics, the data source or the handler is missing, or if {@link #parallelKeys} is combined with {@link #batchHandler} or {@link TransactionPer#BATCH}
+     * @throws IllegalStateException if the Kafka settings, the topics, the data source or the
+     *     handler is missing, or if {@link #parallelKeys} is combined with {@link #batchHandler} or
+     *     {@link TransactionPer#BATCH}
      * @throws IllegalArgumentException if the name is not valid for {@link Inbox#forConsumer}
      */
     public InboxConsumer build() {

@@ -20,7 +20,8 @@ public interface InboxListener {
   default void applied(int firstTime, int duplicates, Duration took) {}
 
   /**
-   * A record failed while it was processed by itself, not as part of a batch. It will be retried or dead-lettered.
+   * A record failed while it was processed by itself, not as part of a batch. It will be retried or
+   * dead-lettered.
    *
    * @param attempt the number of the attempt, starting at 1; the count continues after a restart
    * @param failure what the handler threw, or why the transaction could not be committed. It may
@@ -38,7 +39,8 @@ public interface InboxListener {
   default void deadLettered(RecordPosition position, DeadLetterReason reason, int attempts) {}
 
   /**
-   * The consumer's filter has rejected a record. The record gets no inbox row, and the consumer's offset moves past it.
+   * The consumer's filter has rejected a record. The record gets no inbox row, and the consumer's
+   * offset moves past it.
    *
    * @param eventType the record's header {@code eventType}; null if that header is missing
    */
@@ -50,7 +52,8 @@ public interface InboxListener {
   /**
    * The group has revoked partitions from this instance.
    *
-   * @param lost true if this instance learned of the revocation only after it had happened. Other instances may then already be processing the partitions
+   * @param lost true if this instance learned of the revocation only after it had happened. Other
+   *     instances may then already be processing the partitions
    */
   default void partitionsRevoked(int partitions, boolean lost) {}
 
@@ -63,7 +66,8 @@ public interface InboxListener {
   default void databaseTrouble(int failures, Throwable failure) {}
 
   /**
-   * The consumer could not fetch a payload from the payload store, which is the external storage for large payloads, such as S3. The transaction is retried, which does not count as an attempt.
+   * The consumer could not fetch a payload from the payload store, which is the external storage
+   * for large payloads, such as S3. The transaction is retried, which does not count as an attempt.
    *
    * @param failures the consecutive failures of this transaction
    */

@@ -16,14 +16,18 @@ import org.outboxconnect.client.UnreadablePayloadException;
 import org.outboxconnect.contract.internal.Utf8;
 
 /**
- * A Kafka record in the form in which a handler receives it. Immutable. If the record refers to a payload in a payload store, such as
- * S3, the handler gets that payload and its content type.
+ * A Kafka record in the form in which a handler receives it. Immutable. If the record refers to a
+ * payload in a payload store, such as S3, the handler gets that payload and its content type.
  *
  * @param id the event's id, from the header {@code id}, or from the header {@code eventId} if
- *     {@code id} is missing. Without either header, the ID is derived from the record's position in Kafka
- * @param key the record's key, which for an event is the aggregate's ID. A key that is not text is represented as {@code 0x} followed by its bytes in hexadecimal; see {@link #keyBytes}
+ *     {@code id} is missing. Without either header, the ID is derived from the record's position in
+ *     Kafka
+ * @param key the record's key, which for an event is the aggregate's ID. A key that is not text is
+ *     represented as {@code 0x} followed by its bytes in hexadecimal; see {@link #keyBytes}
  * @param value the record's value as text, null for a tombstone; see also {@link #ofBytes}
- * @param headers the record's headers by name. If a name occurs more than once, the map has its last value. Headers without a value are left out, and bytes that are not valid UTF-8 become the Unicode replacement character
+ * @param headers the record's headers by name. If a name occurs more than once, the map has its
+ *     last value. Headers without a value are left out, and bytes that are not valid UTF-8 become
+ *     the Unicode replacement character
  */
 public record InboxMessage(
     UUID id,
@@ -35,7 +39,8 @@ public record InboxMessage(
   private static final String EVENT_TYPE = "eventType";
 
   /**
-   * The name of a marker entry in the field {@code headers}, which says that the record's value is not UTF-8. Such a value is held in the string {@code value}, with one character per byte. A
+   * The name of a marker entry in the field {@code headers}, which says that the record's value is
+   * not UTF-8. Such a value is held in the string {@code value}, with one character per byte. A
    * separate record component for the bytes is not an option, because it would break the record
    * patterns of existing programs. The accessors hide both the encoding and the marker. No Kafka
    * record can have a header with this name, because the name is not valid Unicode.
@@ -44,7 +49,10 @@ public record InboxMessage(
 
   private static final String BINARY_KEY = "\uD800binary key";
 
-  /** Creates a message. An application needs this constructor only to test its handlers, because the consumer creates the messages that it delivers. */
+  /**
+   * Creates a message. An application needs this constructor only to test its handlers, because the
+   * consumer creates the messages that it delivers.
+   */
   public InboxMessage {
     requireNonNull(id, "id");
     requireNonNull(position, "position");
@@ -97,7 +105,8 @@ public record InboxMessage(
   /**
    * The value as text; null for a tombstone.
    *
-   * @throws UnreadablePayloadException if the value is not UTF-8; use {@link #bytes} for such a value
+   * @throws UnreadablePayloadException if the value is not UTF-8; use {@link #bytes} for such a
+   *     value
    */
   @Override
   public @Nullable String value() {
@@ -138,7 +147,10 @@ public record InboxMessage(
     return value == null;
   }
 
-  /** Whether {@link #value()} returns text. This can also be true for a value in a binary format, if its bytes happen to be valid UTF-8. */
+  /**
+   * Whether {@link #value()} returns text. This can also be true for a value in a binary format, if
+   * its bytes happen to be valid UTF-8.
+   */
   public boolean isText() {
     return value != null && !isBinary();
   }

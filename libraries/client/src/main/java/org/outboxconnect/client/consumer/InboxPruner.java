@@ -26,14 +26,21 @@ import org.outboxconnect.client.internal.InboxSchema;
  *
  * <p>Kafka deletes whole segments, so a record can be read for up to {@code retention.ms} + {@code
  * segment.ms} + {@code message.timestamp.after.max.ms} + {@code log.retention.check.interval.ms}
- * after its append. The setting {@code keep} is the time for which inbox rows are kept. If {@code keep} is at least that sum plus a safety margin, pruning is safe regardless of the consumer group's offsets. If records can
- * live longer, for example with compaction, the group's offsets decide whether pruning is safe; see
- * {@link PruneReason.Kind}.
+ * after its append. The setting {@code keep} is the time for which inbox rows are kept. If {@code
+ * keep} is at least that sum plus a safety margin, pruning is safe regardless of the consumer
+ * group's offsets. If records can live longer, for example with compaction, the group's offsets
+ * decide whether pruning is safe; see {@link PruneReason.Kind}.
  *
- * <p>The margin covers clock skew, long transactions and duplicates from the relay. Make the margin longer than the longest outage of a relay. The pruner deletes the rows that are older than a cutoff time. It fixes the cutoff when it checks with Kafka, so even a long run deletes no row that the check did not cover.
+ * <p>The margin covers clock skew, long transactions and duplicates from the relay. Make the margin
+ * longer than the longest outage of a relay. The pruner deletes the rows that are older than a
+ * cutoff time. It fixes the cutoff when it checks with Kafka, so even a long run deletes no row
+ * that the check did not cover.
  *
- * <p>The whole table is pruned, so every consumer with rows in it must be named with {@link Builder#source}. Several threads
- * and processes may prune at once. A record can have both an inbox row and a dead letter's row in {@code inbox_parked}, if Kafka redelivered the dead-lettered record and the consumer then applied it. The pruner deletes the row in {@code inbox_parked} first, so that a redrive cannot apply the record a second time.
+ * <p>The whole table is pruned, so every consumer with rows in it must be named with {@link
+ * Builder#source}. Several threads and processes may prune at once. A record can have both an inbox
+ * row and a dead letter's row in {@code inbox_parked}, if Kafka redelivered the dead-lettered
+ * record and the consumer then applied it. The pruner deletes the row in {@code inbox_parked}
+ * first, so that a redrive cannot apply the record a second time.
  */
 public final class InboxPruner {
 
@@ -91,10 +98,13 @@ public final class InboxPruner {
   }
 
   /**
-   * Checks that pruning is safe, and then deletes the rows that are older than {@code keep}. The deletion runs on the calling thread, in one transaction per batch. It blocks a consumer only if that consumer receives a message again while the message's row is being deleted.
+   * Checks that pruning is safe, and then deletes the rows that are older than {@code keep}. The
+   * deletion runs on the calling thread, in one transaction per batch. It blocks a consumer only if
+   * that consumer receives a message again while the message's row is being deleted.
    *
    * @return a report of how many rows were deleted, or of the reasons why pruning was refused
-   * @throws SQLException if the database fails; the batches that were committed stay deleted, and the next run deletes the remaining rows
+   * @throws SQLException if the database fails; the batches that were committed stay deleted, and
+   *     the next run deletes the remaining rows
    */
   public PruneReport prune() throws SQLException {
     OffsetDateTime cutoff = Backend.inAutoCommit(dataSource, backend -> backend.ago(schema, keep));
@@ -162,14 +172,18 @@ public final class InboxPruner {
 
     /**
      * Sets the database that holds the inbox. Required. The inbox needs the migrations up to V4.
-     * The role needs SELECT, UPDATE and DELETE on {@code inbox} and {@code inbox_parked}, and if the inbox table is partitioned, the role must own it.
+     * The role needs SELECT, UPDATE and DELETE on {@code inbox} and {@code inbox_parked}, and if
+     * the inbox table is partitioned, the role must own it.
      */
     public Builder dataSource(DataSource inboxDatabase) {
       this.dataSource = requireNonNull(inboxDatabase, "dataSource");
       return this;
     }
 
-    /** Names the database schema that contains the inbox tables. By default, the tables are found through the connection's search path. */
+    /**
+     * Names the database schema that contains the inbox tables. By default, the tables are found
+     * through the connection's search path.
+     */
     public Builder schema(String name) {
       this.schema = InboxSchema.named(name);
       return this;
@@ -190,7 +204,8 @@ public final class InboxPruner {
     }
 
     /**
-     * Sets how long inbox rows are kept after their messages were handled. The precision is one millisecond. Required.
+     * Sets how long inbox rows are kept after their messages were handled. The precision is one
+     * millisecond. Required.
      */
     public Builder keep(Duration longEnough) {
       this.keep = atLeastZero("keep", longEnough);
@@ -231,7 +246,9 @@ public final class InboxPruner {
     }
 
     /**
-     * Declares that the offsets of the consumer groups that are named with {@link #source} never expire. Kafka deletes a group's offsets once the group has had no members for {@code offsets.retention.minutes}, so call this only if the groups are never empty for that long.
+     * Declares that the offsets of the consumer groups that are named with {@link #source} never
+     * expire. Kafka deletes a group's offsets once the group has had no members for {@code
+     * offsets.retention.minutes}, so call this only if the groups are never empty for that long.
      */
     public Builder acceptOffsetsExpire() {
       this.offsetsExpireAccepted = true;

@@ -15,9 +15,10 @@ import org.outboxconnect.client.consumer.internal.pruning.OffsetReset;
  *
  * @param consumer the consumer's name in the inbox
  * @param group the consumer's {@code group.id}
- * @param topics all topics that the consumer has read since it recorded its oldest row in the inbox; there must be at least one
- * @param autoOffsetReset the consumer's {@code auto.offset.reset}: {@code earliest}, {@code latest}, {@code
- *     none} or {@code by_duration:<ISO-8601>}
+ * @param topics all topics that the consumer has read since it recorded its oldest row in the
+ *     inbox; there must be at least one
+ * @param autoOffsetReset the consumer's {@code auto.offset.reset}: {@code earliest}, {@code
+ *     latest}, {@code none} or {@code by_duration:<ISO-8601>}
  */
 public record InboxSource(
     String consumer, String group, Set<String> topics, String autoOffsetReset) {
@@ -51,7 +52,8 @@ public record InboxSource(
    *     auto.offset.reset} are read. If the latter is missing, {@code earliest} is assumed, which
    *     leads to the strictest check
    * @param topics all topics that the consumer reads
-   * @throws IllegalArgumentException if a name is blank, no topic is named, or Kafka does not know the value of {@code auto.offset.reset}
+   * @throws IllegalArgumentException if a name is blank, no topic is named, or Kafka does not know
+   *     the value of {@code auto.offset.reset}
    */
   public static InboxSource of(String consumer, Map<String, ?> settings, String... topics) {
     Object group = settings.get(ConsumerConfig.GROUP_ID_CONFIG);

@@ -11,7 +11,9 @@ import org.outboxconnect.client.consumer.internal.processing.Tracing;
 import org.outboxconnect.contract.internal.tracing.JavaAgent;
 
 /**
- * Chooses the OpenTelemetry instance for the spans of a {@link MessageHandler}. Each call of the handler runs in a CONSUMER span, which continues the trace in the record's header {@code traceparent}. If the event is older than a minute, the span only links to that trace.
+ * Chooses the OpenTelemetry instance for the spans of a {@link MessageHandler}. Each call of the
+ * handler runs in a CONSUMER span, which continues the trace in the record's header {@code
+ * traceparent}. If the event is older than a minute, the span only links to that trace.
  */
 public final class InboxTracing {
 

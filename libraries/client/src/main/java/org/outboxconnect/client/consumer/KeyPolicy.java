@@ -6,6 +6,9 @@ public enum KeyPolicy {
   /** The later records are dead-lettered too, which preserves the key's order. */
   WAIT,
 
-  /** The later records are applied without waiting. If the dead-lettered record is ever redriven, it is therefore applied out of order. */
+  /**
+   * The later records are applied without waiting. If the dead-lettered record is ever redriven, it
+   * is therefore applied out of order.
+   */
   PASS
 }

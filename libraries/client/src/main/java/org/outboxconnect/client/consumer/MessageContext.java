@@ -7,8 +7,10 @@ import org.jspecify.annotations.Nullable;
  * or a security context.
  *
  * <p>The context may select another database or schema. The inbox row is then written there,
- * together with the handler's changes. The consumer's own rows, which track its progress, attempts and dead letters, stay in the database that the consumer uses when no context is set. Those rows are committed after the handler's transaction. If the selected database does not exist or has no inbox, that counts as a failure of
- * the handler.
+ * together with the handler's changes. The consumer's own rows, which track its progress, attempts
+ * and dead letters, stay in the database that the consumer uses when no context is set. Those rows
+ * are committed after the handler's transaction. If the selected database does not exist or has no
+ * inbox, that counts as a failure of the handler.
  */
 @FunctionalInterface
 public interface MessageContext {
@@ -19,7 +21,8 @@ public interface MessageContext {
    *
    * @param message the message. If its payload is in a payload store, the payload has not been
    *     fetched yet, and the value is only the reference to it
-   * @return an object that the consumer closes after the transaction has ended, to remove the context; null if this message needs no context
+   * @return an object that the consumer closes after the transaction has ended, to remove the
+   *     context; null if this message needs no context
    */
   @Nullable AutoCloseable open(InboxMessage message) throws Exception;
 }

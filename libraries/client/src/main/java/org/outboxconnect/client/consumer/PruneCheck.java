@@ -8,7 +8,8 @@ import java.util.List;
 /**
  * What {@link InboxPruner#check()} found. Immutable.
  *
- * @param cutoff a time on the database's clock. Pruning deletes the inbox rows of the messages that were handled before this time
+ * @param cutoff a time on the database's clock. Pruning deletes the inbox rows of the messages that
+ *     were handled before this time
  * @param reasons why nothing may be deleted; empty if pruning is allowed
  */
 public record PruneCheck(Instant cutoff, List<PruneReason> reasons) {

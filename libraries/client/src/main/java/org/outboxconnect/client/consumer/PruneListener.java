@@ -7,8 +7,8 @@ import java.time.Duration;
 public interface PruneListener {
 
   /**
-   * Called after each transaction that has deleted inbox rows. An exception from this method is logged once
-   * and does not stop the run.
+   * Called after each transaction that has deleted inbox rows. An exception from this method is
+   * logged once and does not stop the run.
    *
    * @param deleted the number of rows that this transaction has deleted
    * @param deletedSoFar the number of rows that this run has deleted so far

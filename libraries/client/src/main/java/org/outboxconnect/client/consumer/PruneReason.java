@@ -26,7 +26,9 @@ public record PruneReason(Kind kind, String consumer, String topic, String probl
     OFFSETS_SET_BACK,
 
     /**
-     * The consumer group's offsets could expire. A group that has no members for {@code offsets.retention.minutes} loses its offsets and restarts at the earliest record, so it would read pruned messages again. If the group is never empty for that long, call {@link
+     * The consumer group's offsets could expire. A group that has no members for {@code
+     * offsets.retention.minutes} loses its offsets and restarts at the earliest record, so it would
+     * read pruned messages again. If the group is never empty for that long, call {@link
      * InboxPruner.Builder#acceptOffsetsExpire()}.
      */
     OFFSETS_EXPIRE,
@@ -35,13 +37,17 @@ public record PruneReason(Kind kind, String consumer, String topic, String probl
     NO_OFFSETS,
 
     /**
-     * The group has {@code auto.offset.reset=by_duration}, with a duration that reaches back further than {@code keep}, less the pruner's safety margin. If the group lost its offsets, it could read pruned messages again.
+     * The group has {@code auto.offset.reset=by_duration}, with a duration that reaches back
+     * further than {@code keep}, less the pruner's safety margin. If the group lost its offsets, it
+     * could read pruned messages again.
      */
     RESET_REACHES_BACK,
 
     /**
-     * Some records after the group's committed offset are so old that their inbox rows could be pruned. The consumer may have applied them and crashed before it committed their offsets, and Kafka would then redeliver them. A Kafka transaction
-     * marker at the end of a topic counts as such a record. Let the consumer catch up.
+     * Some records after the group's committed offset are so old that their inbox rows could be
+     * pruned. The consumer may have applied them and crashed before it committed their offsets, and
+     * Kafka would then redeliver them. A Kafka transaction marker at the end of a topic counts as
+     * such a record. Let the consumer catch up.
      */
     GROUP_BEHIND,
 
@@ -57,7 +63,9 @@ public record PruneReason(Kind kind, String consumer, String topic, String probl
     /** A request to Kafka failed or timed out. */
     KAFKA_UNREADABLE,
 
-    /** The inbox has rows of a consumer that was not named with {@link InboxPruner.Builder#source}. */
+    /**
+     * The inbox has rows of a consumer that was not named with {@link InboxPruner.Builder#source}.
+     */
     CONSUMER_UNKNOWN
   }
 

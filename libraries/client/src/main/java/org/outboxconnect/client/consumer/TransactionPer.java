@@ -8,7 +8,8 @@ package org.outboxconnect.client.consumer;
 public enum TransactionPer {
 
   /**
-   * One transaction applies all records of a poll, however long that takes. If one of the records fails, the records are handled again one by one.
+   * One transaction applies all records of a poll, however long that takes. If one of the records
+   * fails, the records are handled again one by one.
    */
   BATCH,
 

@@ -19,7 +19,8 @@ import org.outboxconnect.sql.internal.SqlDatabase;
 public sealed interface Backend permits PostgresBackend, StandardBackend {
 
   /**
-   * Returns the backend for a connection, without sending anything to the server. This method is the place where the client library decides which kind of database it is connected to.
+   * Returns the backend for a connection, without sending anything to the server. This method is
+   * the place where the client library decides which kind of database it is connected to.
    */
   static Backend of(Connection connection) throws SQLException {
     return Sql.of(connection)
@@ -56,12 +57,16 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
   boolean abortsTransactions();
 
   /**
-   * Marks the current transaction. With the returned mark, the caller can later check that the same transaction is still open. After a deadlock, many databases roll back and let the next statement begin a new transaction.
+   * Marks the current transaction. With the returned mark, the caller can later check that the same
+   * transaction is still open. After a deadlock, many databases roll back and let the next
+   * statement begin a new transaction.
    */
   SqlDialect.TransactionMark markTransaction() throws SQLException;
 
   /**
-   * Makes the commit of the current transaction wait until it is flushed to disk. The consumer commits its Kafka offset afterwards, so Kafka would not redeliver the records if a database crash lost the transaction.
+   * Makes the commit of the current transaction wait until it is flushed to disk. The consumer
+   * commits its Kafka offset afterwards, so Kafka would not redeliver the records if a database
+   * crash lost the transaction.
    */
   void requireDurableCommit() throws SQLException;
 
@@ -81,12 +86,17 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
   List<String> consumers(InboxSchema schema) throws SQLException;
 
   /**
-   * Deletes up to {@code limit} inbox rows that were received before {@code until}. Earlier calls have already deleted the rows up to the time {@code after}, so an implementation may start its scan there.
+   * Deletes up to {@code limit} inbox rows that were received before {@code until}. Earlier calls
+   * have already deleted the rows up to the time {@code after}, so an implementation may start its
+   * scan there.
    */
   Pruned prune(InboxSchema schema, OffsetDateTime until, OffsetDateTime after, int limit)
       throws SQLException;
 
-  /** The result of one call of {@link #prune}: the number of deleted rows, and the time to pass as {@code after} to the next call. */
+  /**
+   * The result of one call of {@link #prune}: the number of deleted rows, and the time to pass as
+   * {@code after} to the next call.
+   */
   record Pruned(int deleted, OffsetDateTime reached) {}
 
   /** Marks the delivered rows of an outbox as published, unless its relay marks them itself. */

@@ -4,7 +4,10 @@ import java.lang.StackWalker.StackFrame;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Finds the application's code in the current call stack, so that an error or log message can say where a call came from. */
+/**
+ * Finds the application's code in the current call stack, so that an error or log message can say
+ * where a call came from.
+ */
 public final class CallSites {
 
   private static final Pattern FRAMEWORK =

@@ -10,7 +10,10 @@ import java.lang.System.Logger.Level;
 public final class DuplicateRuns {
   private static final Logger LOG = System.getLogger(DuplicateRuns.class.getName());
 
-  /** The number of consecutive duplicates at which the warning is logged. It is twice Kafka's default for max.poll.records. */
+  /**
+   * The number of consecutive duplicates at which the warning is logged. It is twice Kafka's
+   * default for max.poll.records.
+   */
   private static final int LONG_RUN = 1000;
 
   private final String consumer;
@@ -21,7 +24,10 @@ public final class DuplicateRuns {
     this.consumer = consumer;
   }
 
-  /** Records how many records a committed transaction has applied, and how many it has skipped as duplicates. An applied record ends the current run of duplicates. */
+  /**
+   * Records how many records a committed transaction has applied, and how many it has skipped as
+   * duplicates. An applied record ends the current run of duplicates.
+   */
   public synchronized void note(int applied, int duplicates) {
     if (length < LONG_RUN && length + duplicates >= LONG_RUN) {
       LOG.log(

@@ -2,7 +2,10 @@ package org.outboxconnect.client.internal;
 
 import org.outboxconnect.contract.internal.Hinted;
 
-/** A fault in the definition of table {@code inbox} that keeps the table from detecting duplicates correctly. */
+/**
+ * A fault in the definition of table {@code inbox} that keeps the table from detecting duplicates
+ * correctly.
+ */
 public enum InboxDefect {
   /** The table named {@code inbox} is an unrelated table of the application. */
   OTHER_TABLE(
@@ -30,7 +33,11 @@ public enum InboxDefect {
       "run ALTER TABLE … SET LOGGED, or drop the temporary table");
 
   /**
-   * A query that returns the name of the table's defect, or NULL if there is no defect. The query locks none of the table's partitions. It accepts an additional unique index if that index covers only columns that the application has added, such as a surrogate key. {@code OFFSET 0} keeps the planner from merging the subquery into the outer query, so that each lookup in the catalog remains an index scan.
+   * A query that returns the name of the table's defect, or NULL if there is no defect. The query
+   * locks none of the table's partitions. It accepts an additional unique index if that index
+   * covers only columns that the application has added, such as a surrogate key. {@code OFFSET 0}
+   * keeps the planner from merging the subquery into the outer query, so that each lookup in the
+   * catalog remains an index scan.
    */
   static final String QUERY =
       """

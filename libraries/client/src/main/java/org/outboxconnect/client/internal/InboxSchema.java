@@ -13,7 +13,9 @@ import org.outboxconnect.sql.internal.Table;
 /** The schema of the inbox's tables and functions. Thread-safe. */
 public final class InboxSchema {
 
-  /** The instance that does not qualify names, so that the connection's search path resolves them. */
+  /**
+   * The instance that does not qualify names, so that the connection's search path resolves them.
+   */
   public static final InboxSchema SEARCH_PATH = new InboxSchema("");
 
   /**
@@ -44,7 +46,10 @@ public final class InboxSchema {
     return new InboxSchema('"' + name + "\".");
   }
 
-  /** Prepares a statement, after prefixing the names of the inbox's tables and functions with this schema. The SQL must be one of this library's constant statements. */
+  /**
+   * Prepares a statement, after prefixing the names of the inbox's tables and functions with this
+   * schema. The SQL must be one of this library's constant statements.
+   */
   public PreparedStatement prepare(Connection connection, String sql) throws SQLException {
     return connection.prepareStatement(qualify(sql));
   }

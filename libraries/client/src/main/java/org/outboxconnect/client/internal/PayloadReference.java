@@ -13,8 +13,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The JSON that is published in place of a payload that is kept in a payload store, such as S3. The JSON is an array that contains a string and an object, so that a consumer cannot mistake it for the event: even a
- * lenient JSON mapper cannot bind such an array to an event's class.
+ * The JSON that is published in place of a payload that is kept in a payload store, such as S3. The
+ * JSON is an array that contains a string and an object, so that a consumer cannot mistake it for
+ * the event: even a lenient JSON mapper cannot bind such an array to an event's class.
  *
  * @param size the size of the stored payload in bytes
  * @param sha256 the SHA-256 digest of the stored payload, in lower-case hexadecimal

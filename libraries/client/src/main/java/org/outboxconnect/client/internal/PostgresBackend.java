@@ -23,7 +23,9 @@ public record PostgresBackend(Connection connection) implements Backend {
       CASE WHEN pg_catalog.current_setting('synchronous_commit') = 'off'
         THEN pg_catalog.set_config('synchronous_commit', 'on', true) END""";
 
-  // Lists the names of the consumers that have inbox rows. The query jumps from one name to the next in the primary key's index. That avoids reading every row, which matters because there are few names and many rows.
+  // Lists the names of the consumers that have inbox rows. The query jumps from one name to the
+  // next in the primary key's index. That avoids reading every row, which matters because there are
+  // few names and many rows.
   private static final String CONSUMERS =
       """
       WITH RECURSIVE names (consumer) AS (

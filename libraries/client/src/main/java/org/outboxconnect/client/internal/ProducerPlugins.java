@@ -19,7 +19,10 @@ import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.InvalidInputException;
 
-/** Creates and calls the serializers and interceptors of a producer that writes to the outbox. It treats them in the same way as Kafka's own producer does. */
+/**
+ * Creates and calls the serializers and interceptors of a producer that writes to the outbox. It
+ * treats them in the same way as Kafka's own producer does.
+ */
 public final class ProducerPlugins<K, V> implements AutoCloseable {
   private static final Logger LOG = System.getLogger(ProducerPlugins.class.getName());
 
@@ -33,7 +36,10 @@ public final class ProducerPlugins<K, V> implements AutoCloseable {
           .define(VALUE, ConfigDef.Type.CLASS, null, Importance.HIGH, "")
           .define(INTERCEPTORS, ConfigDef.Type.LIST, List.of(), Importance.LOW, "");
 
-  /** Whether {@code ProducerInterceptor.onAcknowledgement} has the overload that takes the record's headers. Kafka 4.1 added that overload. */
+  /**
+   * Whether {@code ProducerInterceptor.onAcknowledgement} has the overload that takes the record's
+   * headers. Kafka 4.1 added that overload.
+   */
   private static final boolean ACKNOWLEDGES_WITH_HEADERS =
       Arrays.stream(ProducerInterceptor.class.getMethods())
           .anyMatch(method -> method.getParameterCount() == 3);
@@ -42,7 +48,10 @@ public final class ProducerPlugins<K, V> implements AutoCloseable {
   private final Serializer<V> values;
   private final List<ProducerInterceptor<K, V>> interceptors = new ArrayList<>();
 
-  /** Creates the interceptors from the producer's settings. If {@code keys} or {@code values} is null, that serializer is created from the settings too. */
+  /**
+   * Creates the interceptors from the producer's settings. If {@code keys} or {@code values} is
+   * null, that serializer is created from the settings too.
+   */
   @SuppressWarnings("unchecked")
   public ProducerPlugins(
       Map<String, ?> settings, @Nullable Serializer<K> keys, @Nullable Serializer<V> values) {
@@ -138,7 +147,8 @@ public final class ProducerPlugins<K, V> implements AutoCloseable {
   }
 
   /**
-   * Logs a plugin's failure that the caller ignores, as Kafka's own producer would. The log entry omits the exception's message, because that message may quote the record.
+   * Logs a plugin's failure that the caller ignores, as Kafka's own producer would. The log entry
+   * omits the exception's message, because that message may quote the record.
    */
   public static void warn(Object plugin, Exception failure) {
     LOG.log(

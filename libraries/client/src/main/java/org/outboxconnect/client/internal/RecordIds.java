@@ -11,8 +11,10 @@ import org.outboxconnect.client.MessageIds;
 import org.outboxconnect.contract.internal.HeaderNames;
 
 /**
- * Derives the identity of a Kafka record, which is the UUID by which an inbox recognizes the record within its topic. Inboxes store these identities, so the way in which they are derived must never change. An identity begins with a timestamp if a timestamp is available, because a
- * partitioned inbox table is partitioned by that timestamp.
+ * Derives the identity of a Kafka record, which is the UUID by which an inbox recognizes the record
+ * within its topic. Inboxes store these identities, so the way in which they are derived must never
+ * change. An identity begins with a timestamp if a timestamp is available, because a partitioned
+ * inbox table is partitioned by that timestamp.
  */
 public final class RecordIds {
   private static final int UUID_LENGTH = 36;
@@ -20,13 +22,19 @@ public final class RecordIds {
 
   private RecordIds() {}
 
-  /** Returns the value of the header {@code eventId}, or null if the header is missing or not a UUID. */
+  /**
+   * Returns the value of the header {@code eventId}, or null if the header is missing or not a
+   * UUID.
+   */
   public static @Nullable UUID eventId(Headers headers) {
     return uuid(headers.lastHeader(HeaderNames.EVENT_ID));
   }
 
   /**
-   * Parses the header's value as a UUID, and returns null if the value is not a UUID. A UUID has groups of 8, 4, 4, 4 and 12 digits. Java also parses a value whose groups have other lengths, such as {@code 20270104-093000-0001-0002-0000000042}, but drops the digits that do not fit. For such a value, this method instead returns a UUID that is derived from the whole text.
+   * Parses the header's value as a UUID, and returns null if the value is not a UUID. A UUID has
+   * groups of 8, 4, 4, 4 and 12 digits. Java also parses a value whose groups have other lengths,
+   * such as {@code 20270104-093000-0001-0002-0000000042}, but drops the digits that do not fit. For
+   * such a value, this method instead returns a UUID that is derived from the whole text.
    */
   public static @Nullable UUID uuid(@Nullable Header header) {
     UUID parsed = parse(header);
@@ -67,7 +75,8 @@ public final class RecordIds {
   }
 
   /**
-   * Derives the identity from the header {@code eventId}, which can be any text. Returns null if that header is missing or empty.
+   * Derives the identity from the header {@code eventId}, which can be any text. Returns null if
+   * that header is missing or empty.
    */
   public static @Nullable UUID ofEvent(String topic, Headers headers) {
     Header header = headers.lastHeader(HeaderNames.EVENT_ID);
@@ -80,7 +89,10 @@ public final class RecordIds {
     return inTopic(topic, eventId);
   }
 
-  /** Derives the identity as {@link #ofEvent} does, but from the {@link #truncatedUuid} of the header {@code eventId}. Returns null if the header has no truncated UUID. */
+  /**
+   * Derives the identity as {@link #ofEvent} does, but from the {@link #truncatedUuid} of the
+   * header {@code eventId}. Returns null if the header has no truncated UUID.
+   */
   public static @Nullable UUID ofTruncatedEvent(String topic, Headers headers) {
     UUID truncated = truncatedUuid(headers.lastHeader(HeaderNames.EVENT_ID));
     return truncated == null ? null : inTopic(topic, truncated);
@@ -93,8 +105,9 @@ public final class RecordIds {
   }
 
   /**
-   * Derives the identity from the record's topic, partition and offset, for a record that has no event ID. The timestamp is
-   * included, so that the identity differs when a recreated topic reuses the offset.
+   * Derives the identity from the record's topic, partition and offset, for a record that has no
+   * event ID. The timestamp is included, so that the identity differs when a recreated topic reuses
+   * the offset.
    */
   public static UUID ofPosition(String topic, int partition, long offset, long timestamp) {
     return withTime(

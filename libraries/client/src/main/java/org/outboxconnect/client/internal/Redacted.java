@@ -12,7 +12,10 @@ public final class Redacted extends Exception {
 
   private static final long serialVersionUID = 1L;
 
-  /** Copies the exception and its causes. Each copy keeps the original's stack frames, and gets its message from {@code describe}. */
+  /**
+   * Copies the exception and its causes. Each copy keeps the original's stack frames, and gets its
+   * message from {@code describe}.
+   */
   public Redacted(Throwable original, Function<Throwable, String> describe) {
     this(Causes.of(original).toList(), describe);
   }

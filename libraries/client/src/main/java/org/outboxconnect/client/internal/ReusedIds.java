@@ -20,12 +20,18 @@ public final class ReusedIds {
   private final Set<String> reportedTopics = new HashSet<>();
   private final String hint;
 
-  /** Creates the detector. The hint is appended to the warning, and tells the user how to give each record a distinct ID. */
+  /**
+   * Creates the detector. The hint is appended to the warning, and tells the user how to give each
+   * record a distinct ID.
+   */
   public ReusedIds(String hint) {
     this.hint = hint;
   }
 
-  /** Remembers a record's ID and checksum, and warns if a recent record had the same ID but another checksum. The caller chooses how to compute the checksum from the record's content. */
+  /**
+   * Remembers a record's ID and checksum, and warns if a recent record had the same ID but another
+   * checksum. The caller chooses how to compute the checksum from the record's content.
+   */
   public synchronized void note(UUID id, int checksum, String topic, int partition, long offset) {
     int slot = id.hashCode() & (SLOTS - 1);
     if (id.equals(ids[slot]) && checksum != checksums[slot] && reportedTopics.add(topic)) {

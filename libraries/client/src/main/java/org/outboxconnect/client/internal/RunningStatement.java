@@ -16,7 +16,9 @@ public final class RunningStatement {
   private static final long TIMEOUT_MILLIS = 10_000;
 
   /**
-   * Maps the name of each driver's connection class to the code that cancels a statement with that driver. Driver-specific code is needed because JDBC can cancel only through the {@code Statement}, and this class has only the connection.
+   * Maps the name of each driver's connection class to the code that cancels a statement with that
+   * driver. Driver-specific code is needed because JDBC can cancel only through the {@code
+   * Statement}, and this class has only the connection.
    */
   private static final Map<String, Canceller> DRIVERS =
       Map.of(
@@ -33,7 +35,8 @@ public final class RunningStatement {
    * server keeps running the statement, and keeps its locks, after the client has disconnected.
    */
   public static void cancel(Connection connection) {
-    // Cancel on a separate thread, and wait for it only for a limited time. The drivers open a second connection in order to cancel, and opening that connection may hang.
+    // Cancel on a separate thread, and wait for it only for a limited time. The drivers open a
+    // second connection in order to cancel, and opening that connection may hang.
     Daemons.runAndWait("inbox-cancel", () -> cancelNow(connection), TIMEOUT_MILLIS);
   }
 
@@ -55,7 +58,9 @@ public final class RunningStatement {
   }
 
   /**
-   * Cancels a MySQL statement by sending KILL QUERY on a second connection. MySQL's driver, Connector/J, can cancel only through the {@code Statement} object, and only the application has that object.
+   * Cancels a MySQL statement by sending KILL QUERY on a second connection. MySQL's driver,
+   * Connector/J, can cancel only through the {@code Statement} object, and only the application has
+   * that object.
    */
   private static void killQuery(Object connection)
       throws ReflectiveOperationException, SQLException {

@@ -9,7 +9,10 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.outboxconnect.contract.internal.Causes;
 
-/** Classifies an exception by the SQL errors that caused it. Frameworks wrap an {@code SQLException} in their own exceptions, so each method inspects the whole chain of causes. */
+/**
+ * Classifies an exception by the SQL errors that caused it. Frameworks wrap an {@code SQLException}
+ * in their own exceptions, so each method inspects the whole chain of causes.
+ */
 public final class SqlStates {
 
   private static final int MYSQL_UNKNOWN_DATABASE = 1049;
@@ -21,23 +24,35 @@ public final class SqlStates {
     return sqlErrors(failure).flatMap(error -> Stream.ofNullable(error.getSQLState())).findFirst();
   }
 
-  /** Whether the failure is a serialization failure or a deadlock. In both cases, the same transaction may succeed when it is retried. */
+  /**
+   * Whether the failure is a serialization failure or a deadlock. In both cases, the same
+   * transaction may succeed when it is retried.
+   */
   public static boolean isConflict(Throwable failure) {
     return hasState(failure, state -> state.equals("40001") || state.equals("40P01"));
   }
 
-  /** Whether a wait for a lock timed out, or a statement ran longer than the role's statement timeout allows. */
+  /**
+   * Whether a wait for a lock timed out, or a statement ran longer than the role's statement
+   * timeout allows.
+   */
   public static boolean isTimeout(Throwable failure) {
     return hasState(failure, state -> state.equals("55P03") || state.equals("57014"));
   }
 
-  /** Whether the database session exceeded a resource limit: it took too many locks, or wrote more temporary files than it may. */
+  /**
+   * Whether the database session exceeded a resource limit: it took too many locks, or wrote more
+   * temporary files than it may.
+   */
   public static boolean isLimitOfSession(Throwable failure) {
     return hasState(failure, state -> state.equals("53200") || state.equals("53400"));
   }
 
   /**
-   * Whether the server is unavailable, so that any statement would have failed. That is the case if the connection broke, or if the pool cannot supply a connection. It is also the case if the server is starting, is stopping, has become a standby, or is out of connections, memory or disk.
+   * Whether the server is unavailable, so that any statement would have failed. That is the case if
+   * the connection broke, or if the pool cannot supply a connection. It is also the case if the
+   * server is starting, is stopping, has become a standby, or is out of connections, memory or
+   * disk.
    */
   public static boolean isOutage(Throwable failure) {
     return sqlErrors(failure).anyMatch(SqlStates::isConnectionError)
@@ -54,7 +69,10 @@ public final class SqlStates {
                         && error.getErrorCode() == MYSQL_UNKNOWN_DATABASE));
   }
 
-  /** Whether the database session has ended, because the connection broke or the server terminated the session. */
+  /**
+   * Whether the database session has ended, because the connection broke or the server terminated
+   * the session.
+   */
   public static boolean isConnectionLost(Throwable failure) {
     return sqlErrors(failure).anyMatch(SqlStates::isConnectionError)
         || hasState(failure, state -> state.matches("08...|57P0.|25P0[34]"));

@@ -1,6 +1,9 @@
 package org.outboxconnect.client.internal;
 
-/** Hints for error messages. They apply if an application's test has dropped or truncated all tables of a schema, including the tables of Outbox Connect. */
+/**
+ * Hints for error messages. They apply if an application's test has dropped or truncated all tables
+ * of a schema, including the tables of Outbox Connect.
+ */
 public final class TestResets {
 
   private static final String OWN_SCHEMA =

@@ -37,7 +37,9 @@ public final class Text {
   }
 
   /**
-   * Makes a text safe to quote in an error or log message. The result shows at most {@code max} characters of the text. It is valid UTF-16 on one line, and invisible characters and bidirectional overrides are replaced by escapes.
+   * Makes a text safe to quote in an error or log message. The result shows at most {@code max}
+   * characters of the text. It is valid UTF-16 on one line, and invisible characters and
+   * bidirectional overrides are replaced by escapes.
    */
   public static String printable(String text, int max) {
     StringBuilder shown = new StringBuilder();
@@ -58,7 +60,8 @@ public final class Text {
   }
 
   private static boolean isVisible(int point) {
-    // Among the space characters, only the ASCII space counts as visible. The other spaces either look like the ASCII space, or cannot be seen at all.
+    // Among the space characters, only the ASCII space counts as visible. The other spaces either
+    // look like the ASCII space, or cannot be seen at all.
     return TerminalText.prints(point)
         && INVISIBLE.indexOf(point) < 0
         && (point == ' ' || Character.getType(point) != Character.SPACE_SEPARATOR);

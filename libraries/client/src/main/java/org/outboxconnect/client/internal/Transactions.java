@@ -15,7 +15,8 @@ public final class Transactions {
   private Transactions() {}
 
   /**
-   * Runs the body and commits, and retries after a deadlock or serialization failure. If no attempt succeeds, this method throws the exception of the last attempt.
+   * Runs the body and commits, and retries after a deadlock or serialization failure. If no attempt
+   * succeeds, this method throws the exception of the last attempt.
    */
   public static <T, X extends Exception> T repeated(DataSource dataSource, Body<T, X> body)
       throws SQLException, X {
@@ -46,7 +47,10 @@ public final class Transactions {
     return ThreadLocalRandom.current().nextLong(longest);
   }
 
-  /** Runs the body in one transaction, and commits. If that fails, this method rolls back and rethrows the exception. */
+  /**
+   * Runs the body in one transaction, and commits. If that fails, this method rolls back and
+   * rethrows the exception.
+   */
   public static <T, X extends Exception> T once(DataSource dataSource, Body<T, X> body)
       throws SQLException, X {
     try (Connection connection = dataSource.getConnection()) {
@@ -73,7 +77,10 @@ public final class Transactions {
     }
   }
 
-  /** Restores the connection's auto-commit mode before the connection returns to its pool, because not every pool does so itself. */
+  /**
+   * Restores the connection's auto-commit mode before the connection returns to its pool, because
+   * not every pool does so itself.
+   */
   private static void giveBack(Connection connection, boolean autoCommit) {
     try {
       if (autoCommit) {

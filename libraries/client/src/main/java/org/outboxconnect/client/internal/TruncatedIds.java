@@ -20,13 +20,16 @@ public final class TruncatedIds {
 
   /**
    * Whether the inbox has the ID. To find out, this method inserts the ID and then undoes the
-   * insert. A query would need an additional privilege, whereas a consumer is already allowed to insert. The insert has a second advantage: if a consumer of an earlier release is applying the record at this moment, the insert waits for that consumer's transaction.
+   * insert. A query would need an additional privilege, whereas a consumer is already allowed to
+   * insert. The insert has a second advantage: if a consumer of an earlier release is applying the
+   * record at this moment, the insert waits for that consumer's transaction.
    */
   public static boolean isRecorded(Inbox inbox, Connection connection, UUID id)
       throws SQLException {
     if (Backend.of(connection) instanceof StandardBackend) {
       // Undo the insert by deleting the row, not with a savepoint. After a rollback to a savepoint,
-      // MySQL's InnoDB would hold a gap lock until the transaction that processes the record commits.
+      // MySQL's InnoDB would hold a gap lock until the transaction that processes the record
+      // commits.
       boolean isNew = inbox.record(connection, id) == InboxOutcome.FIRST_TIME;
       if (isNew) {
         inbox.remove(connection, List.of(id));

@@ -13,8 +13,9 @@ import org.outboxconnect.schema.internal.SchemaObject;
 import org.outboxconnect.schema.internal.SchemaPart;
 
 /**
- * Finds the installations of the outbox or the inbox, and their versions. An installation is a schema in which the migrations ran. This class reads only
- * PostgreSQL's catalog, which every role may read.
+ * Finds the installations of the outbox or the inbox, and their versions. An installation is a
+ * schema in which the migrations ran. This class reads only PostgreSQL's catalog, which every role
+ * may read.
  */
 final class InstalledVersions {
 
@@ -32,7 +33,8 @@ final class InstalledVersions {
       """;
 
   /**
-   * Finds an inbox of version 1, which has no functions, by the name of a constraint on its table. The columns would not be enough, because a hand-written inbox can have the same three columns.
+   * Finds an inbox of version 1, which has no functions, by the name of a constraint on its table.
+   * The columns would not be enough, because a hand-written inbox can have the same three columns.
    */
   private static final String FIRST_INBOX =
       """
@@ -44,8 +46,9 @@ final class InstalledVersions {
   private InstalledVersions() {}
 
   /**
-   * Returns the installed version for each schema that has an installation. The schemas on the search path come first. A version that is
-   * newer than this release knows is reported as the latest known version.
+   * Returns the installed version for each schema that has an installation. The schemas on the
+   * search path come first. A version that is newer than this release knows is reported as the
+   * latest known version.
    */
   static Map<String, Integer> read(Connection connection, SchemaPart part) throws SQLException {
     List<String> names =
@@ -70,7 +73,9 @@ final class InstalledVersions {
           if (hasTable && (hasFunction || withConstraint.contains(schema))) {
             int marked = marked(part, ours);
             // Early versions do not state their number, and are recognized by a marker: an object
-            // that the version is the first to create. Later versions state their number in a function. Trust that number only if the marker of the last early version exists. If that marker is missing, the function is left over from another installation.
+            // that the version is the first to create. Later versions state their number in a
+            // function. Trust that number only if the marker of the last early version exists. If
+            // that marker is missing, the function is left over from another installation.
             int version =
                 marked < part.markers().size() ? marked : stated.getOrDefault(schema, marked);
             versions.put(schema, Math.min(version, part.latest()));

@@ -5,14 +5,17 @@ import org.outboxconnect.schema.internal.SchemaObject;
 import org.outboxconnect.schema.internal.SchemaPart;
 
 /**
- * Removes <i>leftovers</i>: the functions that remain when all tables of an installed outbox or inbox have been dropped, for example by Liquibase's {@code drop-first}. Leftovers do not count as an installation, and they are removed when the schema is
- * installed again from scratch.
+ * Removes <i>leftovers</i>: the functions that remain when all tables of an installed outbox or
+ * inbox have been dropped, for example by Liquibase's {@code drop-first}. Leftovers do not count as
+ * an installation, and they are removed when the schema is installed again from scratch.
  */
 final class Leftovers {
 
   /**
-   * The block that drops the leftovers. A user's function can have the same signature as a function of Outbox Connect. The block therefore drops nothing unless two specific private functions of Outbox Connect exist, which proves that there was an installation. The block does not use CASCADE, so it fails instead of dropping anything of
-   * the user's.
+   * The block that drops the leftovers. A user's function can have the same signature as a function
+   * of Outbox Connect. The block therefore drops nothing unless two specific private functions of
+   * Outbox Connect exist, which proves that there was an installation. The block does not use
+   * CASCADE, so it fails instead of dropping anything of the user's.
    */
   private static final String REMOVAL =
       """

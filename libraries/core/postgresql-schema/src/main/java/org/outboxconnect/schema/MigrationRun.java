@@ -83,9 +83,9 @@ final class MigrationRun {
   }
 
   /**
-   * Applies and commits the next {@link MigrationTransaction} that the schema lacks, if there is such a transaction. It reads the installed version each
-   * time, because another instance of the application may have applied the next migration
-   * meanwhile.
+   * Applies and commits the next {@link MigrationTransaction} that the schema lacks, if there is
+   * such a transaction. It reads the installed version each time, because another instance of the
+   * application may have applied the next migration meanwhile.
    */
   private Result attempt(int reached, boolean isRetry) throws SQLException {
     execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
@@ -94,7 +94,9 @@ final class MigrationRun {
     int installed = Math.max(reached, enterSchema());
     List<MigrationTransaction> missing = MigrationTransaction.after(installed, part);
     if (isRetry && !missing.isEmpty()) {
-      // Pause before a retry, so that the writers that the last attempt blocked can continue. This transaction holds the advisory lock during the pause, so no other instance can start its own attempt meanwhile.
+      // Pause before a retry, so that the writers that the last attempt blocked can continue. This
+      // transaction holds the advisory lock during the pause, so no other instance can start its
+      // own attempt meanwhile.
       execute("SELECT pg_catalog.pg_sleep(0.5)");
     }
     Set<String> raised = Set.of();
@@ -113,7 +115,10 @@ final class MigrationRun {
     return new Result(installed, missing.isEmpty() ? installed : missing.get(0).to());
   }
 
-  /** Puts the schema to migrate on this transaction's search path. Returns the version that is installed in that schema, or 0 if nothing is installed. */
+  /**
+   * Puts the schema to migrate on this transaction's search path. Returns the version that is
+   * installed in that schema, or 0 if nothing is installed.
+   */
   private int enterSchema() throws SQLException {
     if (schema != null) {
       execute("SET LOCAL search_path = " + quote(schema));
@@ -126,7 +131,8 @@ final class MigrationRun {
         return versions.get(home);
       }
     }
-    // Create the schema only if it is missing. In that case "path" is empty, because current_schemas() omits schemas that do not exist. CREATE SCHEMA IF
+    // Create the schema only if it is missing. In that case "path" is empty, because
+    // current_schemas() omits schemas that do not exist. CREATE SCHEMA IF
     // NOT EXISTS is not used, because it needs a privilege on the database even if the schema
     // exists.
     if (schema != null && path.isEmpty()) {
@@ -163,7 +169,8 @@ final class MigrationRun {
   }
 
   /**
-   * Adds a hint to a known warning. The released migrations give similar hints themselves, but their hints name the function to call without its schema. The added hint includes the schema.
+   * Adds a hint to a known warning. The released migrations give similar hints themselves, but
+   * their hints name the function to call without its schema. The added hint includes the schema.
    */
   private String withHint(String warning) throws SQLException {
     String home = quote(searchPath().get(0));

@@ -7,18 +7,23 @@ import java.util.stream.Stream;
 import org.outboxconnect.schema.internal.SchemaPart;
 
 /**
- * One transaction of an installation or upgrade. It takes the schema from the version {@code from} to the version {@code to}.
+ * One transaction of an installation or upgrade. It takes the schema from the version {@code from}
+ * to the version {@code to}.
  *
  * <p>A first installation is one transaction, so that a name clash leaves nothing behind. An
- * upgrade commits each migration separately. If an upgrade used a single transaction instead, the locks of one migration
- * would keep blocking writers while the next migration waits for its own locks.
+ * upgrade commits each migration separately. If an upgrade used a single transaction instead, the
+ * locks of one migration would keep blocking writers while the next migration waits for its own
+ * locks.
  */
 record MigrationTransaction(SchemaScripts part, int from, int to) {
 
   /**
-   * Limits how long a migration can block writers. This block first locks the outbox tables or the inbox table in SHARE UPDATE EXCLUSIVE mode, which does not block writers. Taking these locks waits for a running VACUUM to end, and cancels a running autovacuum. That waiting is therefore over before the migration blocks the writers of any table. The block then sets a short lock timeout
-   * for the migration itself, because writers queue behind the migration's requests for stronger
-   * locks.
+   * Limits how long a migration can block writers. This block first locks the outbox tables or the
+   * inbox table in SHARE UPDATE EXCLUSIVE mode, which does not block writers. Taking these locks
+   * waits for a running VACUUM to end, and cancels a running autovacuum. That waiting is therefore
+   * over before the migration blocks the writers of any table. The block then sets a short lock
+   * timeout for the migration itself, because writers queue behind the migration's requests for
+   * stronger locks.
    */
   private static final String LIMIT_LOCK_WAITS =
       """
@@ -44,7 +49,10 @@ record MigrationTransaction(SchemaScripts part, int from, int to) {
   /** The version of the first migration that alters outbox tables. */
   private static final int FIRST_TO_ALTER_OUTBOXES = 10;
 
-  /** Returns the transactions that take a schema from the installed version to the latest version, in order. */
+  /**
+   * Returns the transactions that take a schema from the installed version to the latest version,
+   * in order.
+   */
   static List<MigrationTransaction> after(int installed, SchemaScripts part) {
     int latest = SchemaPart.of(part).latest();
     return installed == 0

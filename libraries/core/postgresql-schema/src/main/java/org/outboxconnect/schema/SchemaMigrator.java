@@ -17,7 +17,8 @@ import org.outboxconnect.sql.SqlMigrator;
  * Applies the migrations that a database lacks. It needs neither Flyway nor Liquibase, but can be
  * used alongside either of them.
  *
- * <p>It keeps no history table. It reads the installed version from PostgreSQL's catalog instead, so it does not matter which tool applied the earlier migrations.
+ * <p>It keeps no history table. It reads the installed version from PostgreSQL's catalog instead,
+ * so it does not matter which tool applied the earlier migrations.
  */
 public final class SchemaMigrator {
 
@@ -32,12 +33,17 @@ public final class SchemaMigrator {
   public record Result(int from, int to) {}
 
   /**
-   * Applies the missing migrations. If none is missing, it needs no privileges. It does not run the scripts in the jar's folder {@code admin/}, which create the roles, the publication and the slot. Concurrent calls take turns, and each migration runs once.
+   * Applies the missing migrations. If none is missing, it needs no privileges. It does not run the
+   * scripts in the jar's folder {@code admin/}, which create the roles, the publication and the
+   * slot. Concurrent calls take turns, and each migration runs once.
    *
-   * <p>If a migration would clash with one of your own database objects, or would change such an object, this method throws before it changes anything. A first installation runs a single script from the jar's folder {@code install/}, in one transaction. An
-   * upgrade commits each migration separately, and writers can keep running. While another
-   * transaction, such as {@code pg_dump}, holds a lock that a migration needs, the migration is
-   * retried for a minute. Each attempt waits at most 200 ms for a lock that would block writers, because writers queue behind the waiting migration.
+   * <p>If a migration would clash with one of your own database objects, or would change such an
+   * object, this method throws before it changes anything. A first installation runs a single
+   * script from the jar's folder {@code install/}, in one transaction. An upgrade commits each
+   * migration separately, and writers can keep running. While another transaction, such as {@code
+   * pg_dump}, holds a lock that a migration needs, the migration is retried for a minute. Each
+   * attempt waits at most 200 ms for a lock that would block writers, because writers queue behind
+   * the waiting migration.
    *
    * <p>If a migration warns, for example that it could not regenerate the write functions, the
    * warning is logged through {@link System.Logger}.
@@ -69,7 +75,8 @@ public final class SchemaMigrator {
   }
 
   /**
-   * Like {@link #migrate(DataSource, SchemaScripts, String)}, but also runs the caller's own SQL in the transaction of each migration. That SQL can, for example, add an entry to a history table.
+   * Like {@link #migrate(DataSource, SchemaScripts, String)}, but also runs the caller's own SQL in
+   * the transaction of each migration. That SQL can, for example, add an entry to a history table.
    *
    * @param followUp returns the statements to run after the migration with this version, or an
    *     empty string. After a first installation, the statements of all versions run in order
@@ -84,7 +91,8 @@ public final class SchemaMigrator {
   }
 
   /**
-   * Like {@link #migrate(DataSource, SchemaScripts, String, IntFunction)}, but passes the migrations' warnings to the caller instead of logging them.
+   * Like {@link #migrate(DataSource, SchemaScripts, String, IntFunction)}, but passes the
+   * migrations' warnings to the caller instead of logging them.
    *
    * @param warnings receives each warning of a migration, after that migration has committed
    */
@@ -125,8 +133,9 @@ public final class SchemaMigrator {
   }
 
   /**
-   * Returns a psql script with the transactions that {@link #migrate(DataSource, SchemaScripts, String, IntFunction)} would run. The script works on the first schema of the search path, does not retry, and does not
-   * look for objects of yours that an upgrade would change.
+   * Returns a psql script with the transactions that {@link #migrate(DataSource, SchemaScripts,
+   * String, IntFunction)} would run. The script works on the first schema of the search path, does
+   * not retry, and does not look for objects of yours that an upgrade would change.
    *
    * @param installed the version that the schema has; 0 for none
    */
@@ -142,7 +151,8 @@ public final class SchemaMigrator {
   }
 
   /**
-   * Returns the installed version for each schema in which these migrations ran. The schemas on the search path come first.
+   * Returns the installed version for each schema in which these migrations ran. The schemas on the
+   * search path come first.
    *
    * @param scripts {@link SchemaScripts#OUTBOX} or {@link SchemaScripts#INBOX}
    */

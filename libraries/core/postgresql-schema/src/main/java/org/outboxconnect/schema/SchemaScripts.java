@@ -11,24 +11,34 @@ import org.outboxconnect.schema.internal.SchemaPart;
 /**
  * The SQL files of this jar, in the order in which they have to run.
  *
- * <p>A service usually passes the location {@code classpath:org/outboxconnect/schema/migrations/outbox} to Flyway, or runs the files with psql. This class is for programs that set up a database without Flyway or psql. Immutable and
- * safe for use by many threads.
+ * <p>A service usually passes the location {@code
+ * classpath:org/outboxconnect/schema/migrations/outbox} to Flyway, or runs the files with psql.
+ * This class is for programs that set up a database without Flyway or psql. Immutable and safe for
+ * use by many threads.
  */
 public enum SchemaScripts {
-  /** The scripts that create the table {@code outbox} and its functions. Running them needs the privileges of the role that owns those objects. */
+  /**
+   * The scripts that create the table {@code outbox} and its functions. Running them needs the
+   * privileges of the role that owns those objects.
+   */
   OUTBOX("migrations/outbox", SchemaHistory.OUTBOX.fileNames()),
 
   /**
-   * The scripts that create the table {@code inbox}, its housekeeping functions and the other tables that a consumer needs. Run them in the consumer's database.
+   * The scripts that create the table {@code inbox}, its housekeeping functions and the other
+   * tables that a consumer needs. Run them in the consumer's database.
    */
   INBOX("migrations/inbox", SchemaHistory.INBOX.fileNames()),
 
   /**
-   * The scripts that create the roles, the publication and the replication slot. Run them after {@link #OUTBOX}, with the privileges of a database administrator. Each script may be run again.
+   * The scripts that create the roles, the publication and the replication slot. Run them after
+   * {@link #OUTBOX}, with the privileges of a database administrator. Each script may be run again.
    */
   ADMIN("admin", List.of("1_roles.sql", "2_publication.sql", "3_slot.sql")),
 
-  /** The script that creates the roles. It is the only script of {@link #ADMIN} that a polling relay needs. */
+  /**
+   * The script that creates the roles. It is the only script of {@link #ADMIN} that a polling relay
+   * needs.
+   */
   ROLES("admin", List.of("1_roles.sql"));
 
   private final String folder;
@@ -58,11 +68,15 @@ public enum SchemaScripts {
 
   /**
    * Runs the scripts on the first schema of the connection's {@code search_path}, each in a
-   * transaction of its own. For {@link #OUTBOX} and {@link #INBOX}, it instead runs a single script from the jar's folder {@code install/}, which has the same result as all their migrations.
+   * transaction of its own. For {@link #OUTBOX} and {@link #INBOX}, it instead runs a single script
+   * from the jar's folder {@code install/}, which has the same result as all their migrations.
    *
-   * @param connection an open connection with auto-commit on. Auto-commit is required because PostgreSQL cannot create a replication slot in a transaction that has already written. This method uses the connection only on the calling thread, and leaves it open.
+   * @param connection an open connection with auto-commit on. Auto-commit is required because
+   *     PostgreSQL cannot create a replication slot in a transaction that has already written. This
+   *     method uses the connection only on the calling thread, and leaves it open.
    * @throws IllegalArgumentException if auto-commit is off; nothing has been run
-   * @throws SQLException if a script fails. That script's changes are rolled back, but the changes of the earlier scripts remain.
+   * @throws SQLException if a script fails. That script's changes are rolled back, but the changes
+   *     of the earlier scripts remain.
    */
   public void apply(Connection connection) throws SQLException {
     if (!connection.getAutoCommit()) {

@@ -12,19 +12,26 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * Describes what differs between SQL databases. The dialects of MySQL, MariaDB, H2 and SQLite are built in. For another database, implement this interface, name the class in {@code
- * META-INF/services/org.outboxconnect.sql.SqlDialect}, and check it with the tests in the module {@code outbox-store-contract}. Implementations must be thread-safe.
+ * Describes what differs between SQL databases. The dialects of MySQL, MariaDB, H2 and SQLite are
+ * built in. For another database, implement this interface, name the class in {@code
+ * META-INF/services/org.outboxconnect.sql.SqlDialect}, and check it with the tests in the module
+ * {@code outbox-store-contract}. Implementations must be thread-safe.
  *
- * <p>The default methods produce standard SQL. All table, column and index names that a dialect receives are plain identifiers, which need no quotes.
+ * <p>The default methods produce standard SQL. All table, column and index names that a dialect
+ * receives are plain identifiers, which need no quotes.
  */
 public interface SqlDialect {
 
   /**
-   * Whether this dialect supports the database. This method is called often, so it must not contact the server.
+   * Whether this dialect supports the database. This method is called often, so it must not contact
+   * the server.
    */
   boolean supports(DatabaseMetaData database) throws SQLException;
 
-  /** An expression for the current time, in microseconds since 1970 in UTC. The expression must also be usable as a column's default. */
+  /**
+   * An expression for the current time, in microseconds since 1970 in UTC. The expression must also
+   * be usable as a column's default.
+   */
   String nowMicros();
 
   /**
@@ -47,9 +54,9 @@ public interface SqlDialect {
   }
 
   /**
-   * The definition of an integer column that the database computes from an expression, without the column's name. It must be possible to index the column. If the
-   * result is empty, the outbox gets no such column, and each poll has to scan past the events that
-   * wait behind a parked event.
+   * The definition of an integer column that the database computes from an expression, without the
+   * column's name. It must be possible to index the column. If the result is empty, the outbox gets
+   * no such column, and each poll has to scan past the events that wait behind a parked event.
    */
   default Optional<String> generatedInteger(String expression) {
     return Optional.empty();
@@ -115,14 +122,18 @@ public interface SqlDialect {
   }
 
   /**
-   * Finds properties of the database or of these tables that endanger the delivery guarantees. This method runs in the application's transaction, so it must not change or commit anything. It must also not cause that transaction to take its read snapshot.
+   * Finds properties of the database or of these tables that endanger the delivery guarantees. This
+   * method runs in the application's transaction, so it must not change or commit anything. It must
+   * also not cause that transaction to take its read snapshot.
    */
   default List<Finding> check(Connection connection, List<String> tables) throws SQLException {
     return List.of();
   }
 
   /**
-   * Marks the open transaction, so that the caller can later check that the same transaction is still open. After a deadlock, many databases roll back and let the next statement begin a new transaction. Without this check, that new transaction would commit without the earlier changes.
+   * Marks the open transaction, so that the caller can later check that the same transaction is
+   * still open. After a deadlock, many databases roll back and let the next statement begin a new
+   * transaction. Without this check, that new transaction would commit without the earlier changes.
    */
   default TransactionMark markTransaction(Connection connection) throws SQLException {
     String savepoint = "outbox_" + Long.toHexString(ThreadLocalRandom.current().nextLong());
@@ -142,11 +153,16 @@ public interface SqlDialect {
     };
   }
 
-  /** Identifies the transaction that was open when {@link SqlDialect#markTransaction} was called. */
+  /**
+   * Identifies the transaction that was open when {@link SqlDialect#markTransaction} was called.
+   */
   @FunctionalInterface
   interface TransactionMark {
 
-    /** Whether the marked transaction is still open. This method is called at most once for each mark. */
+    /**
+     * Whether the marked transaction is still open. This method is called at most once for each
+     * mark.
+     */
     boolean isIntact() throws SQLException;
   }
 }

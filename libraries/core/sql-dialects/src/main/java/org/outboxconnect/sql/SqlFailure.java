@@ -47,7 +47,8 @@ public enum SqlFailure {
   }
 
   /**
-   * Classifies an error by its JDBC exception class and its SQLSTATE. This method recognizes the common SQLSTATEs, and the {@link #sqlState} of each constant of this enum.
+   * Classifies an error by its JDBC exception class and its SQLSTATE. This method recognizes the
+   * common SQLSTATEs, and the {@link #sqlState} of each constant of this enum.
    */
   public static SqlFailure of(SQLException error) {
     String state = String.valueOf(error.getSQLState());

@@ -33,16 +33,19 @@ public final class SqlMigrator {
   }
 
   /**
-   * Installs or upgrades an outbox. Returns the schema version that was installed before the call, or 0 if the outbox was not installed.
+   * Installs or upgrades an outbox. Returns the schema version that was installed before the call,
+   * or 0 if the outbox was not installed.
    *
-   * @param table the outbox's name, as {@code table} or {@code schema.table}. Each part may contain ASCII letters, digits and underscores
+   * @param table the outbox's name, as {@code table} or {@code schema.table}. Each part may contain
+   *     ASCII letters, digits and underscores
    */
   public static int migrateOutbox(DataSource dataSource, String table) throws SQLException {
     return migrate(dataSource, new Installation(Table.outbox(table), false));
   }
 
   /**
-   * Installs the inbox. Returns the schema version that was installed before the call, or 0 if the inbox was not installed.
+   * Installs the inbox. Returns the schema version that was installed before the call, or 0 if the
+   * inbox was not installed.
    *
    * @param schema an existing schema, or null for the connection's default schema
    */

@@ -23,7 +23,10 @@ public interface DeadLetters {
   void requestRetry();
 
   /**
-   * Counts the records that are still unapplied after {@link #requestRetry} has been called on this object. The count includes the selected dead letters. It also includes the records with the same keys that wait behind them, even if those records arrived after the selection was made. The default implementation counts only the selected dead letters.
+   * Counts the records that are still unapplied after {@link #requestRetry} has been called on this
+   * object. The count includes the selected dead letters. It also includes the records with the
+   * same keys that wait behind them, even if those records arrived after the selection was made.
+   * The default implementation counts only the selected dead letters.
    */
   default List<Count> remaining() {
     return counts();
@@ -44,7 +47,8 @@ public interface DeadLetters {
   /**
    * A record that a consumer has not applied.
    *
-   * @param id the record's message ID, or its {@code position} if the record has no valid message ID
+   * @param id the record's message ID, or its {@code position} if the record has no valid message
+   *     ID
    * @param position the record's position in Kafka, as {@code topic:partition:offset}
    */
   record DeadLetter(

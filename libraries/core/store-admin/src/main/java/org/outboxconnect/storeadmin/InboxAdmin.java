@@ -17,7 +17,10 @@ public interface InboxAdmin extends Installable {
   /** Selects dead letters by consumer and IDs. A null argument matches all. */
   DeadLetters deadLetters(@Nullable String consumer, @Nullable List<String> ids);
 
-  /** Returns the topics that each consumer reads, by consumer name. It includes only the consumers that have recorded their progress in the database. */
+  /**
+   * Returns the topics that each consumer reads, by consumer name. It includes only the consumers
+   * that have recorded their progress in the database.
+   */
   Map<String, List<String>> topics();
 
   /** Whether the inbox is known to have no rows. */
@@ -26,7 +29,8 @@ public interface InboxAdmin extends Installable {
   }
 
   /**
-   * Returns the data source with which the class {@code InboxPruner} can delete expired inbox entries. The result is empty if the store deletes those entries by itself.
+   * Returns the data source with which the class {@code InboxPruner} can delete expired inbox
+   * entries. The result is empty if the store deletes those entries by itself.
    */
   Optional<DataSource> dataSource();
 

@@ -15,7 +15,9 @@ public interface Installable {
   Optional<Change> installation();
 
   /**
-   * Returns a script that installs this outbox or inbox. The script is meant for the store's own command-line client, such as {@code mysql} or {@code mongosh}. In the default implementation, it has only the steps that are still missing.
+   * Returns a script that installs this outbox or inbox. The script is meant for the store's own
+   * command-line client, such as {@code mysql} or {@code mongosh}. In the default implementation,
+   * it has only the steps that are still missing.
    */
   default String script() {
     return installation().map(Change::script).orElse("");
@@ -23,7 +25,8 @@ public interface Installable {
 
   /**
    * Returns the change that removes this outbox or inbox with all its data; empty if nothing of it
-   * exists. The PostgreSQL implementation throws instead. On PostgreSQL, the slots and roles have to be removed too, and only {@code outboxctl uninstall} does that.
+   * exists. The PostgreSQL implementation throws instead. On PostgreSQL, the slots and roles have
+   * to be removed too, and only {@code outboxctl uninstall} does that.
    */
   Optional<Change> removal();
 

@@ -28,7 +28,8 @@ public interface OutboxAdmin extends Installable {
   long cleanUp(Duration retention);
 
   /**
-   * Marks the stored events that a CDC relay has delivered as published, and returns their number. This is not needed with a polling relay, which marks its events itself.
+   * Marks the stored events that a CDC relay has delivered as published, and returns their number.
+   * This is not needed with a polling relay, which marks its events itself.
    */
   default long markPublished() {
     return 0;
@@ -39,7 +40,10 @@ public interface OutboxAdmin extends Installable {
     return false;
   }
 
-  /** Returns the name of the setting that makes the store delete published events by itself. The result is empty if the store does not do that. */
+  /**
+   * Returns the name of the setting that makes the store delete published events by itself. The
+   * result is empty if the store does not do that.
+   */
   default Optional<String> expiry() {
     return Optional.empty();
   }
@@ -63,10 +67,15 @@ public interface OutboxAdmin extends Installable {
   }
 
   /**
-   * Prepares a replay, which sends the selected published events again. It leaves out the events that a replay with the same ID has already sent. The default implementation of {@link #replays} builds on this method. The PostgreSQL implementation of this method throws, because PostgreSQL assigns the replay IDs itself.
+   * Prepares a replay, which sends the selected published events again. It leaves out the events
+   * that a replay with the same ID has already sent. The default implementation of {@link #replays}
+   * builds on this method. The PostgreSQL implementation of this method throws, because PostgreSQL
+   * assigns the replay IDs itself.
    *
-   * @param id the replay's ID, which each replayed record carries in the header {@code outboxReplayId}
-   * @param consumer the consumer that the replay is meant for, if any. Each replayed record names it in the header {@code outboxReplayFor}
+   * @param id the replay's ID, which each replayed record carries in the header {@code
+   *     outboxReplayId}
+   * @param consumer the consumer that the replay is meant for, if any. Each replayed record names
+   *     it in the header {@code outboxReplayFor}
    */
   Replay replay(Selection selection, UUID id, @Nullable String consumer);
 
@@ -76,7 +85,8 @@ public interface OutboxAdmin extends Installable {
    * @param waiting the number of unpublished events, counted up to 100,000. With a CDC relay, or if
    *     the login lacks the privilege to count unpublished events, the number includes only the
    *     fallback rows and the held events.
-   * @param oldestAge the age of the oldest unpublished event, not counting the events that are being replayed. It is zero if there is no such event
+   * @param oldestAge the age of the oldest unpublished event, not counting the events that are
+   *     being replayed. It is zero if there is no such event
    * @param delay like {@code oldestAge}, but it ignores parked events; the events that wait behind
    *     a parked event still count
    * @param oldestParked the oldest parked event; null if none is parked, or if the login lacks the
@@ -124,12 +134,17 @@ public interface OutboxAdmin extends Installable {
   /**
    * How an outbox is relayed.
    *
-   * @param kind the kind of relay: {@code polling} or {@code cdc}, {@code switching} while the outbox moves from one kind to the other, or {@code unknown}
-   * @param isSetUp false if no relay has registered for the outbox yet, and no publication has included it
+   * @param kind the kind of relay: {@code polling} or {@code cdc}, {@code switching} while the
+   *     outbox moves from one kind to the other, or {@code unknown}
+   * @param isSetUp false if no relay has registered for the outbox yet, and no publication has
+   *     included it
    * @param reportsProgress whether the relay reports its progress; if not, the delay is unknown,
    *     and {@link Status#oldestAge} is the age of the oldest fallback row
-   * @param problemCode the code of the outbox's problem, such as {@code rows_missed}, or null if there is no problem. The first entry of {@code findings} describes that problem, under the rule {@code outbox-problem}
-   * @param findings the findings that are specific to the outbox's kind of store, such as a possible gap on PostgreSQL
+   * @param problemCode the code of the outbox's problem, such as {@code rows_missed}, or null if
+   *     there is no problem. The first entry of {@code findings} describes that problem, under the
+   *     rule {@code outbox-problem}
+   * @param findings the findings that are specific to the outbox's kind of store, such as a
+   *     possible gap on PostgreSQL
    */
   record Relay(
       String kind,
@@ -149,7 +164,8 @@ public interface OutboxAdmin extends Installable {
   }
 
   /**
-   * A filter for events. An event is selected if it matches all components of this record that are not null.
+   * A filter for events. An event is selected if it matches all components of this record that are
+   * not null.
    *
    * @param until the end of the time range, exclusive
    */
@@ -161,7 +177,9 @@ public interface OutboxAdmin extends Installable {
       @Nullable Instant since,
       @Nullable Instant until) {}
 
-  /** A prepared replay. It includes only the events that were already stored when it was prepared. */
+  /**
+   * A prepared replay. It includes only the events that were already stored when it was prepared.
+   */
   interface Replay {
 
     /** The number of events that the replay has yet to send, by aggregate type. */
@@ -174,13 +192,17 @@ public interface OutboxAdmin extends Installable {
     long discarded();
 
     /**
-     * The number of stored events that an earlier run with the same replay ID had already handed to the relay when this object was created.
+     * The number of stored events that an earlier run with the same replay ID had already handed to
+     * the relay when this object was created.
      */
     default long sent() {
       return 0;
     }
 
-    /** Hands up to {@code limit} further events to the relay, and returns their number. Returns 0 when no events remain. */
+    /**
+     * Hands up to {@code limit} further events to the relay, and returns their number. Returns 0
+     * when no events remain.
+     */
     int advance(int limit);
   }
 }

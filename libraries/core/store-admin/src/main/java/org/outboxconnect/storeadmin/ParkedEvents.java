@@ -21,7 +21,8 @@ public interface ParkedEvents {
   List<Parked> list(@Nullable List<String> ids, long limit);
 
   /**
-   * Returns the destinations of these parked events, by event ID. The result omits the values that the login role lacks the privilege to read.
+   * Returns the destinations of these parked events, by event ID. The result omits the values that
+   * the login role lacks the privilege to read.
    */
   default Map<String, Destination> destinations(List<String> ids) {
     return Map.of();
@@ -93,7 +94,8 @@ public interface ParkedEvents {
   /**
    * Describes the item in which a document store keeps an event.
    *
-   * @param sequence the event's sequence number, which orders the events of its aggregate. It is 0 if the stored number is invalid
+   * @param sequence the event's sequence number, which orders the events of its aggregate. It is 0
+   *     if the stored number is invalid
    * @param invalidField the name of an invalid field; null if all fields are valid
    */
   record Stored(String key, long sequence, @Nullable String invalidField) {}

@@ -21,10 +21,13 @@ public interface PendingEvents {
   long discard(boolean withContent, Predicate<Pending> selected);
 
   /**
-   * Corrects the selected events, lets the relay retry them, and returns their number. Both {@code selected} and {@code correction} receive the events with their headers and payloads.
+   * Corrects the selected events, lets the relay retry them, and returns their number. Both {@code
+   * selected} and {@code correction} receive the events with their headers and payloads.
    *
-   * @param correction returns an event's new values as strings, by column name. Each name must be in {@link ParkedEvents#COLUMNS}
-   * @throws StoreAdminException if the store cannot make this correction without risking the order of events
+   * @param correction returns an event's new values as strings, by column name. Each name must be
+   *     in {@link ParkedEvents#COLUMNS}
+   * @throws StoreAdminException if the store cannot make this correction without risking the order
+   *     of events
    */
   long correct(Predicate<Pending> selected, Function<Pending, Map<String, String>> correction);
 
@@ -32,13 +35,18 @@ public interface PendingEvents {
   enum State {
     /** The event waits for an operator. */
     PARKED,
-    /** The event waits for an operator, and all other events of its topic wait behind this event. */
+    /**
+     * The event waits for an operator, and all other events of its topic wait behind this event.
+     */
     HOLDS_TOPIC,
     /** The event waits for a topic that is missing, or to which access is denied. */
     AWAITS_TOPIC,
     /** The event waits for another event, or for the relay. */
     QUEUED,
-    /** The event was spilled, and waits for the CDC relay to read it. It cannot be corrected or discarded in this state. */
+    /**
+     * The event was spilled, and waits for the CDC relay to read it. It cannot be corrected or
+     * discarded in this state.
+     */
     SPILLED
   }
 
@@ -60,7 +68,10 @@ public interface PendingEvents {
       @Nullable String topic,
       ParkedEvents.Content content) {
 
-    /** Creates a pending event of an outbox that a polling relay reads. The event is parked if {@code reason} is not null, and queued if it is null. */
+    /**
+     * Creates a pending event of an outbox that a polling relay reads. The event is parked if
+     * {@code reason} is not null, and queued if it is null.
+     */
     public static Pending polled(
         String id,
         @Nullable String reason,

@@ -17,7 +17,11 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Line;
 
 /**
- * Runs replays, which send published events again, through {@link OutboxAdmin#replay}. This class records the history of the replays in one string that the store keeps. The history has a line for each of the last 500 commands, newest first. A <i>command</i> is a request for a replay. It is identified by its label and by the consumer that the replay is meant for. The <i>label</i> is a string that describes the selected events.
+ * Runs replays, which send published events again, through {@link OutboxAdmin#replay}. This class
+ * records the history of the replays in one string that the store keeps. The history has a line for
+ * each of the last 500 commands, newest first. A <i>command</i> is a request for a replay. It is
+ * identified by its label and by the consumer that the replay is meant for. The <i>label</i> is a
+ * string that describes the selected events.
  */
 public final class RecordedReplays implements Replays {
   private static final int MAX_COMMANDS = 500;
@@ -27,7 +31,10 @@ public final class RecordedReplays implements Replays {
       new OutboxAdmin.Selection(null, null, null, null, null, null);
 
   /**
-   * One line of the history. The label and the selection can be long, so the line contains them only while the replay is running. The rate limits how fast the replay sends events. A line may lack the rate, because earlier releases ignore that field when they read a line, and omit it when they write the line.
+   * One line of the history. The label and the selection can be long, so the line contains them
+   * only while the replay is running. The rate limits how fast the replay sends events. A line may
+   * lack the rate, because earlier releases ignore that field when they read a line, and omit it
+   * when they write the line.
    */
   private record Entry(
       UUID command, Run run, OutboxAdmin.Selection events, @Nullable Integer rate) {
@@ -98,7 +105,8 @@ public final class RecordedReplays implements Replays {
    * {@inheritDoc}
    *
    * <p>The first recorded run of a command gets an ID that is derived from the command, instead of
-   * a random ID. Earlier releases derive the same ID. If such a release has already started the replay, this run therefore continues it.
+   * a random ID. Earlier releases derive the same ID. If such a release has already started the
+   * replay, this run therefore continues it.
    */
   @Override
   public Prepared prepare(
@@ -169,7 +177,8 @@ public final class RecordedReplays implements Replays {
   }
 
   /**
-   * Prepares a recorded replay again, so that it can continue. The replay does not include the events that were written after it first started.
+   * Prepares a recorded replay again, so that it can continue. The replay does not include the
+   * events that were written after it first started.
    */
   private OutboxAdmin.Replay resume(Run run) {
     Entry entry = entry(run).orElseThrow();

@@ -5,7 +5,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the value that a store keeps beside a replayed or discarded event. A <i>replay</i> sends published events again. For a replayed event, the value is a JSON object with extra headers, which {@link #merge} adds to the event's own headers. For a discarded event, the value is {@link #DISCARDED}.
+ * Builds the value that a store keeps beside a replayed or discarded event. A <i>replay</i> sends
+ * published events again. For a replayed event, the value is a JSON object with extra headers,
+ * which {@link #merge} adds to the event's own headers. For a discarded event, the value is {@link
+ * #DISCARDED}.
  */
 public final class ReplayHeaders {
 
@@ -30,7 +33,10 @@ public final class ReplayHeaders {
     }
   }
 
-  /** Returns the JSON object with the headers of a replay. They hold the replay's ID and, if the replay is addressed to one consumer, that consumer's name. */
+  /**
+   * Returns the JSON object with the headers of a replay. They hold the replay's ID and, if the
+   * replay is addressed to one consumer, that consumer's name.
+   */
   public static String of(UUID id, @Nullable String consumer) {
     return "{\"outboxReplayId\":\"%s\"%s}"
         .formatted(id, consumer == null ? "" : ",\"outboxReplayFor\":\"" + escape(consumer) + '"');
@@ -47,7 +53,8 @@ public final class ReplayHeaders {
   }
 
   /**
-   * Adds a replay's headers to an event's own headers. If the event's headers are not a JSON object, they are returned unchanged. The polling relay then parks the event as invalid.
+   * Adds a replay's headers to an event's own headers. If the event's headers are not a JSON
+   * object, they are returned unchanged. The polling relay then parks the event as invalid.
    */
   public static String merge(String headers, @Nullable String replay) {
     String own = replay == null ? "" : headers.strip();

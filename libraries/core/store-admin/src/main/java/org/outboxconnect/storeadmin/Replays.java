@@ -15,19 +15,26 @@ public interface Replays {
   /** Returns the unfinished replay, if there is one. */
   Optional<Run> running();
 
-  /** Returns the latest replay for which {@link #prepare} was given this label and this consumer. */
+  /**
+   * Returns the latest replay for which {@link #prepare} was given this label and this consumer.
+   */
   Optional<Run> latest(String label, @Nullable String consumer);
 
   /**
    * Prepares a replay of the selected published events that exist now. It changes nothing.
    *
-   * @param label a text that describes the selection. Two requests with the same label and consumer count as two runs of the same operator command
-   * @param again whether to send the events even if an earlier run of the same command has already sent them
+   * @param label a text that describes the selection. Two requests with the same label and consumer
+   *     count as two runs of the same operator command
+   * @param again whether to send the events even if an earlier run of the same command has already
+   *     sent them
    */
   Prepared prepare(
       OutboxAdmin.Selection selection, String label, @Nullable String consumer, boolean again);
 
-  /** Returns the rate limit of a running replay in events per second, if {@link #recordRate} has stored one. The value 0 means no limit. */
+  /**
+   * Returns the rate limit of a running replay in events per second, if {@link #recordRate} has
+   * stored one. The value 0 means no limit.
+   */
   default Optional<Integer> rate(Run run) {
     return Optional.empty();
   }
@@ -37,7 +44,10 @@ public interface Replays {
    */
   default void recordRate(Run run, int rate) {}
 
-  /** Hands up to {@code limit} more events of the replay to the relay, and returns the replay's new state. */
+  /**
+   * Hands up to {@code limit} more events of the replay to the relay, and returns the replay's new
+   * state.
+   */
   Run advance(Run run, int limit);
 
   /** Ends a replay without sending the remaining events, and returns its last state. */
@@ -47,8 +57,10 @@ public interface Replays {
    * A replay that has not started.
    *
    * @param events the number of its events, by aggregate type
-   * @param discarded how many matching events the replay omits because an operator has discarded them. A discarded event is replayed only if it is selected by its ID
-   * @param sent how many events an earlier run of the same command has already sent, if the store has no {@link Run} for it. That can happen if an earlier release started that run
+   * @param discarded how many matching events the replay omits because an operator has discarded
+   *     them. A discarded event is replayed only if it is selected by its ID
+   * @param sent how many events an earlier run of the same command has already sent, if the store
+   *     has no {@link Run} for it. That can happen if an earlier release started that run
    */
   record Prepared(Map<String, Long> events, long discarded, long sent, Supplier<Run> start) {}
 
@@ -58,7 +70,8 @@ public interface Replays {
    * @param id the value of the header {@code outboxReplayId}
    * @param state {@code running}, {@code completed} or {@code cancelled}
    * @param selection the label that was passed to {@link Replays#prepare}
-   * @param sent how many events the replay has sent so far. The final number is lower than {@code events} if some events were deleted before the replay reached them
+   * @param sent how many events the replay has sent so far. The final number is lower than {@code
+   *     events} if some events were deleted before the replay reached them
    */
   record Run(
       String id,

@@ -9,12 +9,15 @@ import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
 
 /**
- * Administers the outboxes and the inbox of one database. An instance and the objects that it returns are not thread-safe. Their methods report a failure with a {@link StoreAdminException}. After a failure, the instance reconnects by itself.
+ * Administers the outboxes and the inbox of one database. An instance and the objects that it
+ * returns are not thread-safe. Their methods report a failure with a {@link StoreAdminException}.
+ * After a failure, the instance reconnects by itself.
  */
 public interface StoreAdmin extends AutoCloseable {
 
   /**
-   * Creates an instance for the kind of database that the URL's scheme names, without connecting yet. The implementation for PostgreSQL is in the module {@code outbox-schema}.
+   * Creates an instance for the kind of database that the URL's scheme names, without connecting
+   * yet. The implementation for PostgreSQL is in the module {@code outbox-schema}.
    */
   static StoreAdmin of(StoreUrl url, Duration timeout) {
     try {
@@ -42,13 +45,19 @@ public interface StoreAdmin extends AutoCloseable {
   /** The names of the installed outboxes. */
   List<String> outboxes();
 
-  /** Returns the object that administers the outbox of this name, even if that outbox is not installed. */
+  /**
+   * Returns the object that administers the outbox of this name, even if that outbox is not
+   * installed.
+   */
   OutboxAdmin outbox(String name);
 
   /** Returns the object that administers the inbox, even if the inbox is not installed. */
   InboxAdmin inbox();
 
-  /** Checks the installed outboxes and the inbox for problems that endanger the delivery of events. It changes nothing. */
+  /**
+   * Checks the installed outboxes and the inbox for problems that endanger the delivery of events.
+   * It changes nothing.
+   */
   List<Finding> check();
 
   /**

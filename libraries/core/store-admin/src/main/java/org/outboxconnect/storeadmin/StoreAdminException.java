@@ -2,7 +2,10 @@ package org.outboxconnect.storeadmin;
 
 import org.outboxconnect.contract.internal.Hinted;
 
-/** Reports that an administrative operation has failed. The message includes a hint on what to do, and never contains payloads or secrets. */
+/**
+ * Reports that an administrative operation has failed. The message includes a hint on what to do,
+ * and never contains payloads or secrets.
+ */
 public final class StoreAdminException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

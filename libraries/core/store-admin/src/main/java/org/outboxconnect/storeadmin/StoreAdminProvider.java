@@ -10,7 +10,8 @@ import java.util.Optional;
 public interface StoreAdminProvider {
 
   /**
-   * Returns a {@link StoreAdmin} for the store at this URL, without connecting yet. The result is empty if the URL's scheme belongs to another kind of store.
+   * Returns a {@link StoreAdmin} for the store at this URL, without connecting yet. The result is
+   * empty if the URL's scheme belongs to another kind of store.
    *
    * @param timeout how long to wait for one answer of the store
    */

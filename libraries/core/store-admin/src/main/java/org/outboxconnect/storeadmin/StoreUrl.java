@@ -13,8 +13,8 @@ import org.outboxconnect.contract.internal.InvalidInputException;
 import org.outboxconnect.internal.url.DatabaseUrl;
 
 /**
- * The URL of a store, with the user and the password held separately from the URL. Only {@link #password} reveals the
- * password.
+ * The URL of a store, with the user and the password held separately from the URL. Only {@link
+ * #password} reveals the password.
  *
  * @param url the URL without user and password
  */
@@ -38,8 +38,10 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
    * Reads {@code scheme://user:password@host/database}, or the parameters {@code user} and {@code
    * password} of a JDBC URL. A {@code postgres://} URL becomes a JDBC URL.
    *
-   * @param user if not null, replaces the user in the URL. In the same way, the parameter {@code password} replaces the password in the URL
-   * @throws IllegalArgumentException if the URL is malformed. That includes a URL in which a part of the password could be mistaken for the address
+   * @param user if not null, replaces the user in the URL. In the same way, the parameter {@code
+   *     password} replaces the password in the URL
+   * @throws IllegalArgumentException if the URL is malformed. That includes a URL in which a part
+   *     of the password could be mistaken for the address
    */
   public static StoreUrl parse(String text, @Nullable String user, @Nullable String password) {
     String url = text.strip();
@@ -70,7 +72,10 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
   }
 
   /**
-   * Parses a URL like {@link #parse}, for a command-line tool. The environment supplies what the URL lacks. For PostgreSQL, the missing parts come from the {@code PG*} variables and the password file. For other stores, they come from the variables that {@link #completedFrom} reads.
+   * Parses a URL like {@link #parse}, for a command-line tool. The environment supplies what the
+   * URL lacks. For PostgreSQL, the missing parts come from the {@code PG*} variables and the
+   * password file. For other stores, they come from the variables that {@link #completedFrom}
+   * reads.
    */
   public static StoreUrl resolve(
       String text, @Nullable String user, Map<String, String> environment) {
@@ -94,7 +99,9 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
     boolean isQuery = !name.group(1).equals(";");
     int next = url.indexOf(isQuery ? '&' : ';', name.end());
     String value = url.substring(name.end(), next < 0 ? url.length() : next);
-    // Decode the value as the JDBC driver would. Among the drivers that accept the parameters user and password, only MySQL's and PostgreSQL's percent-decode the values. The values in other JDBC URLs are therefore taken literally.
+    // Decode the value as the JDBC driver would. Among the drivers that accept the parameters user
+    // and password, only MySQL's and PostgreSQL's percent-decode the values. The values in other
+    // JDBC URLs are therefore taken literally.
     boolean isEncoded = url.matches("(?s)jdbc:(mysql|postgresql):.*") || !url.startsWith("jdbc:");
     login.put(name.group(2).toLowerCase(Locale.ROOT), isEncoded ? decode(value) : value);
     return withoutLoginParameters(
@@ -132,7 +139,10 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
     return SCHEME.matcher(url).replaceFirst("$1");
   }
 
-  /** Returns the URL with the user but without the password, so that it can be printed. If any parameter of the URL may be a secret, all parameters are omitted. */
+  /**
+   * Returns the URL with the user but without the password, so that it can be printed. If any
+   * parameter of the URL may be a secret, all parameters are omitted.
+   */
   public String withoutPassword() {
     if (url.startsWith("jdbc:postgresql:")) {
       return new DatabaseUrl(url, user, Map.of()).withoutPassword();

@@ -21,15 +21,18 @@ import org.outboxconnect.client.consumer.InboxListener;
 import org.outboxconnect.client.consumer.RecordPosition;
 
 /**
- * Records an inbox consumer's activity as Micrometer meters. Pass an instance to the method {@code listener(…)} of the consumer's builder. Each meter exists from the start, with the value 0, and has the tag {@code
- * consumer}. No meter contains data from a record.
+ * Records an inbox consumer's activity as Micrometer meters. Pass an instance to the method {@code
+ * listener(…)} of the consumer's builder. Each meter exists from the start, with the value 0, and
+ * has the tag {@code consumer}. No meter contains data from a record.
  *
  * <ul>
  *   <li>{@code outbox.inbox.messages}, counter, tag {@code outcome} ({@code first_time}, {@code
- *       duplicate}, {@code unhandled}): messages of committed transactions. The outcome {@code unhandled} counts the records that the consumer's filter has rejected
+ *       duplicate}, {@code unhandled}): messages of committed transactions. The outcome {@code
+ *       unhandled} counts the records that the consumer's filter has rejected
  *   <li>{@code outbox.inbox.transactions}, timer: committed transactions, including the time in the
  *       handler
- *   <li>{@code outbox.inbox.attempt.failures}, counter: failed attempts to apply an individual record
+ *   <li>{@code outbox.inbox.attempt.failures}, counter: failed attempts to apply an individual
+ *       record
  *   <li>{@code outbox.inbox.dead.letters}, counter, tag {@code reason}: records that were
  *       dead-lettered
  *   <li>{@code outbox.inbox.database.troubles}, counter: transactions that were retried because of
@@ -41,7 +44,8 @@ import org.outboxconnect.client.consumer.RecordPosition;
  *       has run; needs {@link #observe}
  *   <li>{@code outbox.inbox.partitions.waiting}, gauge: partitions that wait because a service that
  *       the handler needs is down; needs {@link #observe}
- *   <li>{@code outbox.inbox.partitions.lost}, counter: partitions that this instance lost without advance notice. By the time it found out, the group may have given them to other instances
+ *   <li>{@code outbox.inbox.partitions.lost}, counter: partitions that this instance lost without
+ *       advance notice. By the time it found out, the group may have given them to other instances
  * </ul>
  *
  * <p>Thread-safe. Create one instance for each consumer of a process.
@@ -95,7 +99,11 @@ public final class InboxMetrics implements InboxListener {
         .register(registry);
   }
 
-  /** Sets the source from which the gauges {@code outbox.inbox.handler.running} and {@code outbox.inbox.partitions.waiting} read the consumer's state. Call it as {@code metrics.observe(consumer::state)}. */
+  /**
+   * Sets the source from which the gauges {@code outbox.inbox.handler.running} and {@code
+   * outbox.inbox.partitions.waiting} read the consumer's state. Call it as {@code
+   * metrics.observe(consumer::state)}.
+   */
   public void observe(Supplier<ConsumerState> state) {
     this.state = requireNonNull(state, "state");
   }

@@ -13,14 +13,17 @@ import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.rds.RdsUtilities;
 
 /**
- * A plugin for PostgreSQL's JDBC driver that logs in to Amazon RDS with an IAM token instead of a password. It signs a new token for each connection, with the AWS SDK's default credentials. Name this
- * class in the driver's property {@code authenticationPluginClassName}, and the database's region
- * in {@code awsRegion}. Thread-safe.
+ * A plugin for PostgreSQL's JDBC driver that logs in to Amazon RDS with an IAM token instead of a
+ * password. It signs a new token for each connection, with the AWS SDK's default credentials. Name
+ * this class in the driver's property {@code authenticationPluginClassName}, and the database's
+ * region in {@code awsRegion}. Thread-safe.
  */
 public final class RdsIamPlugin implements AuthenticationPlugin {
 
   /**
-   * The source of the AWS credentials. The provider caches the credentials. The field is static so that all connections share that cache, because the driver creates a new plugin for each connection.
+   * The source of the AWS credentials. The provider caches the credentials. The field is static so
+   * that all connections share that cache, because the driver creates a new plugin for each
+   * connection.
    */
   private static final AwsCredentialsProvider CREDENTIALS =
       DefaultCredentialsProvider.builder().build();

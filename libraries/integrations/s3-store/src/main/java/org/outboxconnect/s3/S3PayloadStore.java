@@ -20,7 +20,9 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
  * Stores each payload as the object {@code s3://bucket/prefix/name}, and reads no other location.
  * Thread-safe.
  *
- * <p>A writer needs {@code s3:PutObject}. A consumer needs {@code s3:GetObject} and {@code s3:ListBucket}. Without {@code s3:ListBucket}, S3 reports a missing object as "access denied". The consumer would then keep retrying instead of dead-lettering the record.
+ * <p>A writer needs {@code s3:PutObject}. A consumer needs {@code s3:GetObject} and {@code
+ * s3:ListBucket}. Without {@code s3:ListBucket}, S3 reports a missing object as "access denied".
+ * The consumer would then keep retrying instead of dead-lettering the record.
  */
 public final class S3PayloadStore implements PayloadStore {
 
@@ -109,7 +111,8 @@ public final class S3PayloadStore implements PayloadStore {
   }
 
   /**
-   * Converts the SDK's failure into an {@link IOException}. The new exception's message omits S3's error message, because that message can quote the signed request.
+   * Converts the SDK's failure into an {@link IOException}. The new exception's message omits S3's
+   * error message, because that message can quote the signed request.
    */
   private IOException failed(String action, SdkException e) {
     String problem =

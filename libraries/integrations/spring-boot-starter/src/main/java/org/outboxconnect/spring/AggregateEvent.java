@@ -20,15 +20,16 @@ public @interface AggregateEvent {
   String aggregate();
 
   /**
-   * The topic to use instead of the aggregate type's topic. The relay's setting {@code explicit.topics} must list this topic. The name can contain {@code
-   * ${aggregate_type}}, {@code ${event_type}} and property placeholders.
+   * The topic to use instead of the aggregate type's topic. The relay's setting {@code
+   * explicit.topics} must list this topic. The name can contain {@code ${aggregate_type}}, {@code
+   * ${event_type}} and property placeholders.
    */
   String topic() default "";
 
   /**
    * The event type, by which listeners select the events that they handle. The default is the
-   * simple class name. If you set this attribute, subclasses inherit its value. So omit this attribute on an interface
-   * or base class whose subtypes are different events.
+   * simple class name. If you set this attribute, subclasses inherit its value. So omit this
+   * attribute on an interface or base class whose subtypes are different events.
    */
   String type() default "";
 

@@ -25,7 +25,9 @@ public @interface Idempotent {
    * record within its topic. In a batch listener, the expression is evaluated for each record, and
    * the name of a list parameter refers to that record's element of the list.
    *
-   * <p>By default, the identity is the header {@code eventId}. If the record lacks that header, the identity consists of the topic, partition, offset and timestamp that the record had before any move to a retry topic.
+   * <p>By default, the identity is the header {@code eventId}. If the record lacks that header, the
+   * identity consists of the topic, partition, offset and timestamp that the record had before any
+   * move to a retry topic.
    */
   String id() default "";
 

@@ -10,17 +10,20 @@ import org.outboxconnect.client.consumer.InboxMessage;
 
 /**
  * Applies each event from Kafka once. The method runs in a Spring transaction that also records the
- * event in the inbox. If the method throws, the transaction rolls back and the event is retried. After the last attempt, the event is dead-lettered. If the method has failed to connect to another service, the event is not
- * dead-lettered. Instead, the event's partition waits until the service is available.
+ * event in the inbox. If the method throws, the transaction rolls back and the event is retried.
+ * After the last attempt, the event is dead-lettered. If the method has failed to connect to
+ * another service, the event is not dead-lettered. Instead, the event's partition waits until the
+ * service is available.
  *
  * <p>{@code @Transactional("name")} selects another transaction manager. The inbox row is then
  * written to that manager's database.
  *
  * <p>The method returns {@code void} and takes, in any order: the event, which the application's
  * JSON mapper reads from the payload; a {@link UUID} marked {@link EventId}; and an {@link
- * InboxMessage}. The method must take at least the event or the {@code InboxMessage}. An event parameter of type {@code byte[]} gets
- * the exact payload. An event parameter whose type is an interface or base class gets the events of
- * its subtypes. Only a method without an event parameter is called for a tombstone.
+ * InboxMessage}. The method must take at least the event or the {@code InboxMessage}. An event
+ * parameter of type {@code byte[]} gets the exact payload. An event parameter whose type is an
+ * interface or base class gets the events of its subtypes. Only a method without an event parameter
+ * is called for a tombstone.
  */
 @Documented
 @Target(ElementType.METHOD)
@@ -29,18 +32,22 @@ public @interface InboxEventListener {
 
   /**
    * The consumer's name in the inbox, which is also its Kafka group. Methods that give the same
-   * consumer name share one consumer. If you change the name, events that were already applied are no longer recognized as duplicates. The name may contain property placeholders.
+   * consumer name share one consumer. If you change the name, events that were already applied are
+   * no longer recognized as duplicates. The name may contain property placeholders.
    */
   String consumer();
 
   /**
-   * The topics to read. The default is the topic to which the class of the event parameter is published, according to its {@link AggregateEvent}. The names may contain property placeholders.
+   * The topics to read. The default is the topic to which the class of the event parameter is
+   * published, according to its {@link AggregateEvent}. The names may contain property
+   * placeholders.
    */
   String[] topics() default {};
 
   /**
-   * The event type to handle. The default is the event type of the event parameter's class. If that parameter is a {@code byte[]} or is absent, the default is to handle every type. The consumer skips events that none of
-   * its methods handles.
+   * The event type to handle. The default is the event type of the event parameter's class. If that
+   * parameter is a {@code byte[]} or is absent, the default is to handle every type. The consumer
+   * skips events that none of its methods handles.
    */
   String type() default "";
 
@@ -51,13 +58,19 @@ public @interface InboxEventListener {
   String deserializer() default "";
 
   /**
-   * Exceptions that count as a failed attempt, after which the event is retried. <p>The following rules also apply to {@link #waitOn} and {@link #deadLetterOn}. A listed class can match the thrown exception or any of its causes. The outermost exception that matches decides. If several listed classes match
-   * that exception, the most specific class decides. Without a match, the {@code FailurePolicy}
-   * bean or the standard policy decides.
+   * Exceptions that count as a failed attempt, after which the event is retried.
+   *
+   * <p>The following rules also apply to {@link #waitOn} and {@link #deadLetterOn}. A listed class
+   * can match the thrown exception or any of its causes. The outermost exception that matches
+   * decides. If several listed classes match that exception, the most specific class decides.
+   * Without a match, the {@code FailurePolicy} bean or the standard policy decides.
    */
   Class<? extends Throwable>[] retryOn() default {};
 
-  /** Exceptions that mean that a service which the method needs is down. The event is not dead-lettered, and its partition waits until the service is available. */
+  /**
+   * Exceptions that mean that a service which the method needs is down. The event is not
+   * dead-lettered, and its partition waits until the service is available.
+   */
   Class<? extends Throwable>[] waitOn() default {};
 
   /** Exceptions after which the event is dead-lettered without a retry. */

@@ -23,8 +23,11 @@ import org.outboxconnect.sql.internal.Sql;
  *
  * @param value the value of the Kafka record; null for a tombstone. A JSON payload has the form in
  *     which PostgreSQL prints a jsonb value
- * @param headers the event's own headers, including its trace context. A Kafka record that was sent through {@code OutboxProducer} can have several headers with the same name. For such a record, the map has the last value of each header, as a string
- * @param topic the explicit topic, which is a topic that the event itself names; null if the aggregate type determines the topic
+ * @param headers the event's own headers, including its trace context. A Kafka record that was sent
+ *     through {@code OutboxProducer} can have several headers with the same name. For such a
+ *     record, the map has the last value of each header, as a string
+ * @param topic the explicit topic, which is a topic that the event itself names; null if the
+ *     aggregate type determines the topic
  * @param key the key of the Kafka record
  */
 public record CommittedEvent(
@@ -74,7 +77,9 @@ public record CommittedEvent(
   }
 
   /**
-   * Returns the event as it would be after a commit, without writing anything. On PostgreSQL, this method lets the database convert a JSON payload to jsonb, which can reorder the payload's members.
+   * Returns the event as it would be after a commit, without writing anything. On PostgreSQL, this
+   * method lets the database convert a JSON payload to jsonb, which can reorder the payload's
+   * members.
    */
   public static CommittedEvent of(OutboxEvent event, DataSource dataSource) {
     byte[] value = event.isJson() ? normalised(event, dataSource) : event.payloadBytes();

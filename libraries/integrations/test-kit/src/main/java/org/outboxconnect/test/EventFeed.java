@@ -3,7 +3,10 @@ package org.outboxconnect.test;
 import java.sql.SQLException;
 import java.util.List;
 
-/** Supplies an {@link OutboxRecorder} with the events that are committed to one outbox after this feed was opened. */
+/**
+ * Supplies an {@link OutboxRecorder} with the events that are committed to one outbox after this
+ * feed was opened.
+ */
 interface EventFeed {
 
   /** Returns the events that were committed since the previous call, in commit order. */

@@ -12,8 +12,8 @@ import org.outboxconnect.client.consumer.MessageHandler;
 
 /**
  * Delivers events to a handler through the real inbox, without Kafka. Each delivery is a
- * transaction of its own. A handler's exception rolls that transaction back and reaches the test; there are no
- * retries and no dead letters.
+ * transaction of its own. A handler's exception rolls that transaction back and reaches the test;
+ * there are no retries and no dead letters.
  */
 public final class InboxTester {
 
@@ -22,7 +22,8 @@ public final class InboxTester {
   private final MessageHandler handler;
 
   /**
-   * Creates a tester for a consumer's inbox and handler. The inbox migrations must have been applied to the database of {@code dataSource}.
+   * Creates a tester for a consumer's inbox and handler. The inbox migrations must have been
+   * applied to the database of {@code dataSource}.
    */
   public InboxTester(DataSource dataSource, Inbox inbox, MessageHandler handler) {
     this.dataSource = requireNonNull(dataSource, "dataSource");

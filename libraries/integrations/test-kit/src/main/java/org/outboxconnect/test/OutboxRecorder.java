@@ -20,9 +20,16 @@ import org.outboxconnect.sql.internal.Table;
  * Records the events that are committed to an outbox, in commit order and in every write mode. It
  * needs no Kafka and no relay, and does not interfere with a relay that is running. Thread-safe.
  *
- * <p>On PostgreSQL, the first recorder of an outbox adds the trigger {@code outbox_test_notify} to the outbox table. That needs the privileges of the table's owner. If a relay has enabled logical decoding messages, events can bypass the table, so the recorder reads a temporary replication slot instead. The role then also needs {@code REPLICATION}, and needs {@code CREATE} on the database in order to create a publication. The slot and the publication are dropped on close. An outbox normally accepts binary payloads and tombstones only after a connector has enabled them, so the recorder enables them too. Use the recorder on test databases only.
+ * <p>On PostgreSQL, the first recorder of an outbox adds the trigger {@code outbox_test_notify} to
+ * the outbox table. That needs the privileges of the table's owner. If a relay has enabled logical
+ * decoding messages, events can bypass the table, so the recorder reads a temporary replication
+ * slot instead. The role then also needs {@code REPLICATION}, and needs {@code CREATE} on the
+ * database in order to create a publication. The slot and the publication are dropped on close. An
+ * outbox normally accepts binary payloads and tombstones only after a connector has enabled them,
+ * so the recorder enables them too. Use the recorder on test databases only.
  *
- * <p>On databases other than PostgreSQL, the recorder only reads the table. The events of concurrent transactions then appear in the order of their inserts, instead of in commit order.
+ * <p>On databases other than PostgreSQL, the recorder only reads the table. The events of
+ * concurrent transactions then appear in the order of their inserts, instead of in commit order.
  */
 public final class OutboxRecorder implements AutoCloseable {
 
@@ -62,7 +69,9 @@ public final class OutboxRecorder implements AutoCloseable {
     return start(dataSource, "outbox");
   }
 
-  /** Starts to record an outbox table. Give its name in the same form as for {@code OutboxWriter}. */
+  /**
+   * Starts to record an outbox table. Give its name in the same form as for {@code OutboxWriter}.
+   */
   public static OutboxRecorder start(DataSource dataSource, String table) {
     return start(dataSource, table, DEFAULT_TIMEOUT);
   }

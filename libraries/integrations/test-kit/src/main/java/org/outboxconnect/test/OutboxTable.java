@@ -15,7 +15,8 @@ import org.outboxconnect.contract.internal.postgresql.Installations;
  * @param triggerFunction the name of the trigger function that notifies the recorder of inserted
  *     rows, also schema-qualified and quoted
  * @param messagePrefix the prefix of this outbox's logical decoding messages
- * @param emitsMessages whether events in the write mode {@code WAL_MESSAGE} can be written as logical decoding messages, which bypass the table
+ * @param emitsMessages whether events in the write mode {@code WAL_MESSAGE} can be written as
+ *     logical decoding messages, which bypass the table
  */
 record OutboxTable(
     long oid, String name, String triggerFunction, String messagePrefix, boolean emitsMessages) {
@@ -87,7 +88,9 @@ record OutboxTable(
 
   /**
    * Makes the outbox accept binary payloads and any explicit topic, which is a topic that the event
-   * itself names. This method does nothing unless the current role has the privileges of the owner of the outbox's functions. If a relay has already registered its explicit topics for the outbox, that list stays unchanged.
+   * itself names. This method does nothing unless the current role has the privileges of the owner
+   * of the outbox's functions. If a relay has already registered its explicit topics for the
+   * outbox, that list stays unchanged.
    */
   void allowAllEvents(Session session, Duration timeout) throws SQLException {
     for (String sql :

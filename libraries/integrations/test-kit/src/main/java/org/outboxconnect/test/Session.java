@@ -55,12 +55,18 @@ record Session(Connection connection) {
     return Queries.query(connection, sql, mapper, parameters);
   }
 
-  /** Parses an event from a JSON object whose members are the columns of the outbox table. The parsing runs in PostgreSQL, so that this class needs no JSON library. */
+  /**
+   * Parses an event from a JSON object whose members are the columns of the outbox table. The
+   * parsing runs in PostgreSQL, so that this class needs no JSON library.
+   */
   CommittedEvent eventOf(String json) throws SQLException {
     return event(FROM_JSON, json);
   }
 
-  /** Parses an event from a row of an outbox table. The map has the text of each column, by column name. */
+  /**
+   * Parses an event from a row of an outbox table. The map has the text of each column, by column
+   * name.
+   */
   CommittedEvent eventOf(Map<String, String> row) throws SQLException {
     return event(
         FROM_COLUMNS,

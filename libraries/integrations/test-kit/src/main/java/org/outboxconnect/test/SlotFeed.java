@@ -12,7 +12,9 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Reads an outbox's committed events from the WAL, for an {@link OutboxRecorder}. It decodes both inserts and logical decoding messages, and uses a temporary slot and a publication of its own. A relay's slot and publication are not touched.
+ * Reads an outbox's committed events from the WAL, for an {@link OutboxRecorder}. It decodes both
+ * inserts and logical decoding messages, and uses a temporary slot and a publication of its own. A
+ * relay's slot and publication are not touched.
  */
 final class SlotFeed implements EventFeed {
 

@@ -17,7 +17,10 @@ import java.util.Set;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
-/** Reads committed events for an {@link OutboxRecorder} by querying the outbox table. It is used for databases other than PostgreSQL, which keep every event as a row in that table. */
+/**
+ * Reads committed events for an {@link OutboxRecorder} by querying the outbox table. It is used for
+ * databases other than PostgreSQL, which keep every event as a row in that table.
+ */
 final class TableFeed implements EventFeed {
 
   private static final JsonFactory JSON = new JsonFactory();
@@ -74,8 +77,9 @@ final class TableFeed implements EventFeed {
   }
 
   /**
-   * Converts the JSON object in the column {@code headers} to the headers that the relay would send: a value other than a string becomes its JSON text, and
-   * a member whose value is null is left out.
+   * Converts the JSON object in the column {@code headers} to the headers that the relay would
+   * send: a value other than a string becomes its JSON text, and a member whose value is null is
+   * left out.
    */
   private static Map<String, String> headers(String json) {
     Map<String, String> headers = new HashMap<>();

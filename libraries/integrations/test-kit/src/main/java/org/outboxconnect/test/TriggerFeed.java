@@ -72,7 +72,9 @@ final class TriggerFeed implements EventFeed {
                   + " events may be missing. [Hint: start the recorder after the relay]")
               .formatted(table.name()));
     }
-    // Send an empty notification, to make sure that the notifications of all earlier commits have arrived. PostgreSQL queues the empty notification behind them, and delivers it to this connection at once. So the earlier notifications have arrived when the statement returns.
+    // Send an empty notification, to make sure that the notifications of all earlier commits have
+    // arrived. PostgreSQL queues the empty notification behind them, and delivers it to this
+    // connection at once. So the earlier notifications have arrived when the statement returns.
     session.execute("NOTIFY " + channel);
     List<CommittedEvent> events = new ArrayList<>();
     for (String notification : received()) {

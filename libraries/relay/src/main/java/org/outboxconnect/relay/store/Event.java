@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The identity of an event, and its place in the outbox.
  *
- * @param position a number that orders the events of one aggregate; a store may reuse a position after its
- *     numbering has been reset
+ * @param position a number that orders the events of one aggregate; a store may reuse a position
+ *     after its numbering has been reset
  * @param id the event's ID, which is a UUID
  * @param aggregateType null only in an invalid event; the same applies to the aggregate ID
  */

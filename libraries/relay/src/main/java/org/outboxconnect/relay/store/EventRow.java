@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param payload JSON text, which is published unchanged unless the headers name another format
  * @param headers the event's headers, as the text of a JSON object
- * @param createdAt the event's creation time, in ISO-8601 format with an offset. A store has to supply it only if {@link StoreSettings#readsCreatedAt} is true
+ * @param createdAt the event's creation time, in ISO-8601 format with an offset. A store has to
+ *     supply it only if {@link StoreSettings#readsCreatedAt} is true
  * @param invalidField the name of a field that the store cannot read, in which case the relay parks
  *     the event; null if all fields are readable
  */
@@ -35,7 +36,10 @@ public record EventRow(
     this(event, eventType, payload, headers, createdAt, null);
   }
 
-  /** Creates a placeholder row for an event that the store has not loaded, because the event is larger than {@link StoreSettings#maxEventBytes}. */
+  /**
+   * Creates a placeholder row for an event that the store has not loaded, because the event is
+   * larger than {@link StoreSettings#maxEventBytes}.
+   */
   public static EventRow tooLarge(Event event) {
     return new EventRow(event, null, null, null, null, TOO_LARGE);
   }
@@ -45,7 +49,10 @@ public record EventRow(
     return TOO_LARGE.equals(invalidField);
   }
 
-  /** Returns the total number of characters in the parts that can be long: the payload, the headers, the event type and the aggregate ID. */
+  /**
+   * Returns the total number of characters in the parts that can be long: the payload, the headers,
+   * the event type and the aggregate ID.
+   */
   public long characters() {
     return length(payload) + length(headers) + length(eventType) + length(event.aggregateId());
   }

@@ -8,13 +8,19 @@ import java.util.Optional;
  */
 public interface OutboxStore extends AutoCloseable {
 
-  /** Checks the outbox, registers the relay, and opens a {@link StoreSession}, through which the relay acquires buckets and reads their events. The new session owns no bucket yet. */
+  /**
+   * Checks the outbox, registers the relay, and opens a {@link StoreSession}, through which the
+   * relay acquires buckets and reads their events. The new session owns no bucket yet.
+   */
   StoreSession open() throws StoreException;
 
   /** Counts a publish error for the outbox's status. It must not block. */
   void countError(String cause);
 
-  /** Writes the errors that {@link #countError} has counted to the database. If that fails, the counts are kept for the next call. This method may block. */
+  /**
+   * Writes the errors that {@link #countError} has counted to the database. If that fails, the
+   * counts are kept for the next call. This method may block.
+   */
   void writeErrors();
 
   /**

@@ -2,7 +2,10 @@ package org.outboxconnect.relay.store;
 
 import org.jspecify.annotations.Nullable;
 
-/** Thrown when an operation on the outbox's database fails. The message includes a hint on how to fix the problem. It contains neither payloads nor secrets. */
+/**
+ * Thrown when an operation on the outbox's database fails. The message includes a hint on how to
+ * fix the problem. It contains neither payloads nor secrets.
+ */
 public final class StoreException extends Exception {
 
   private static final long serialVersionUID = 1L;

@@ -4,7 +4,10 @@ import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
-/** Creates the {@link OutboxStore} for one kind of database. The relay finds the providers with {@link java.util.ServiceLoader}. */
+/**
+ * Creates the {@link OutboxStore} for one kind of database. The relay finds the providers with
+ * {@link java.util.ServiceLoader}.
+ */
 public interface StoreProvider {
 
   /**
@@ -21,7 +24,8 @@ public interface StoreProvider {
       StoreSettings settings);
 
   /**
-   * Returns the store for an application's data source; empty if this provider does not support the data source's kind of database. The provider may open a connection to find out.
+   * Returns the store for an application's data source; empty if this provider does not support the
+   * data source's kind of database. The provider may open a connection to find out.
    */
   default Optional<OutboxStore> forDataSource(
       DataSource dataSource, String instance, StoreSettings settings) throws StoreException {

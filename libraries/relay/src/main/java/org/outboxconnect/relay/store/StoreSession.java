@@ -7,10 +7,15 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * One relay's access to an outbox, called a <i>session</i>. Only one thread at a time uses a session, and the relay closes the session after any exception.
+ * One relay's access to an outbox, called a <i>session</i>. Only one thread at a time uses a
+ * session, and the relay closes the session after any exception.
  *
  * <p>The store assigns each aggregate to one of {@link #BUCKETS} buckets, and each bucket to at
- * most one session. A session keeps its buckets while its process runs, even if the relay calls none of its methods. If the process freezes, the session loses its buckets within {@link StoreSettings#sessionTimeout}. Nothing can stop a relay that has lost a bucket from still sending that bucket's events to Kafka. The order of events therefore does not rely on ownership. Instead, every owner starts at the oldest unpublished event of each aggregate.
+ * most one session. A session keeps its buckets while its process runs, even if the relay calls
+ * none of its methods. If the process freezes, the session loses its buckets within {@link
+ * StoreSettings#sessionTimeout}. Nothing can stop a relay that has lost a bucket from still sending
+ * that bucket's events to Kafka. The order of events therefore does not rely on ownership. Instead,
+ * every owner starts at the oldest unpublished event of each aggregate.
  */
 public interface StoreSession extends AutoCloseable {
 
@@ -21,7 +26,9 @@ public interface StoreSession extends AutoCloseable {
   Share share() throws StoreException;
 
   /**
-   * Tells the other relays where this relay sends events. The argument is a digest of the topic pattern and the Kafka cluster. The other relays see the digest until this session ends. If this method is called again, they may see only the new digest, or both the old and the new digest. A
+   * Tells the other relays where this relay sends events. The argument is a digest of the topic
+   * pattern and the Kafka cluster. The other relays see the digest until this session ends. If this
+   * method is called again, they may see only the new digest, or both the old and the new digest. A
    * store that ignores this call cannot detect two services that share an outbox by mistake.
    */
   default void declare(int destination) throws StoreException {}
@@ -43,25 +50,35 @@ public interface StoreSession extends AutoCloseable {
   /**
    * Reads unpublished events. The events of one aggregate are returned in order. An event is never
    * returned before an earlier committed event of its aggregate, unless the query excludes that
-   * earlier event. Until {@link #rescan} is called, a store may skip the events that earlier reads have returned or excluded.
+   * earlier event. Until {@link #rescan} is called, a store may skip the events that earlier reads
+   * have returned or excluded.
    *
    * @return empty if the query is outdated, in which case the relay reloads the parked events and
-   *     builds a new query. A query is outdated if the store has restarted the numbering of its events' positions, if the store may have parked events itself, or if an operator has resolved some parked events.
+   *     builds a new query. A query is outdated if the store has restarted the numbering of its
+   *     events' positions, if the store may have parked events itself, or if an operator has
+   *     resolved some parked events.
    */
   Optional<Batch> read(Query query) throws StoreException;
 
   /**
-   * Whether a session that reads all buckets returns even the events of different aggregates in order. Two such events have an order only if the first was committed before the second was written.
+   * Whether a session that reads all buckets returns even the events of different aggregates in
+   * order. Two such events have an order only if the first was committed before the second was
+   * written.
    */
   default boolean ordersAcrossAggregates() {
     return false;
   }
 
   /**
-   * Moves unpublished events that have to wait, for example behind a parked event, out of the range of rows that reads examine. These events then do not slow down any read until the next {@link #rescan}. A store whose reads skip such events anyway need not implement this method.
+   * Moves unpublished events that have to wait, for example behind a parked event, out of the range
+   * of rows that reads examine. These events then do not slow down any read until the next {@link
+   * #rescan}. A store whose reads skip such events anyway need not implement this method.
    *
    * <p>The caller guarantees that the session has read the events, and has since confirmed that it
-   * still owns its buckets (see {@link #mark}). So the events existed before any later owner acquired the buckets. That owner's first scan therefore finds them, however late this call takes effect. The store may leave any of the events where they are, and never has to move an event back.
+   * still owns its buckets (see {@link #mark}). So the events existed before any later owner
+   * acquired the buckets. That owner's first scan therefore finds them, however late this call
+   * takes effect. The store may leave any of the events where they are, and never has to move an
+   * event back.
    */
   default void hold(List<Event> events) throws StoreException {}
 
@@ -71,7 +88,10 @@ public interface StoreSession extends AutoCloseable {
    */
   void rescan();
 
-  /** Makes the next read query the database. This matters only for a store that skips its queries while the outbox seems idle. */
+  /**
+   * Makes the next read query the database. This matters only for a store that skips its queries
+   * while the outbox seems idle.
+   */
   default void expectEvents() {}
 
   /**
@@ -83,8 +103,8 @@ public interface StoreSession extends AutoCloseable {
   /**
    * Marks events as published, by their IDs.
    *
-   * @param confirm whether to verify, even if the list of events is empty, that the session still owns its buckets
-   *     and that everything it has read is durable
+   * @param confirm whether to verify, even if the list of events is empty, that the session still
+   *     owns its buckets and that everything it has read is durable
    */
   void mark(List<Event> events, boolean confirm) throws StoreException;
 
@@ -115,7 +135,9 @@ public interface StoreSession extends AutoCloseable {
   void unpark(List<Event> events) throws StoreException;
 
   /**
-   * Waits until the database reports that a writer has committed events, and returns whether that happened within {@code maxMillis}. The relay calls this method only if {@link StoreSettings#listens} is true.
+   * Waits until the database reports that a writer has committed events, and returns whether that
+   * happened within {@code maxMillis}. The relay calls this method only if {@link
+   * StoreSettings#listens} is true.
    */
   boolean awaitCommit(long maxMillis) throws StoreException, InterruptedException;
 
@@ -141,7 +163,9 @@ public interface StoreSession extends AutoCloseable {
    * @param retries events to read again, even if the other parameters of this query exclude them
    * @param limit the maximum number of new events, which may be 0
    * @param known events to exclude, because they are in flight or parked
-   * @param waiting the aggregates whose events wait behind an event that could not be published. It maps each {@link Event#aggregate} to the position from which to exclude that aggregate's events
+   * @param waiting the aggregates whose events wait behind an event that could not be published. It
+   *     maps each {@link Event#aggregate} to the position from which to exclude that aggregate's
+   *     events
    * @param suspendedTypes aggregate types to exclude, because their topics are unavailable
    * @param isSuspended excludes further events, because their partitions are unavailable
    */
@@ -190,15 +214,18 @@ public interface StoreSession extends AutoCloseable {
     }
   }
 
-  /** A second connection that marks events as published. It does not own the events' buckets. That is safe, because it marks only events that Kafka has acknowledged. */
+  /**
+   * A second connection that marks events as published. It does not own the events' buckets. That
+   * is safe, because it marks only events that Kafka has acknowledged.
+   */
   interface Marks extends AutoCloseable {
 
     /** Marks events as published, and returns how many it has marked. */
     int mark(List<Event> events) throws StoreException;
 
     /**
-     * Whether this object marks events on several connections at once. If it does not, the session shares the work
-     * by marking some of the events itself.
+     * Whether this object marks events on several connections at once. If it does not, the session
+     * shares the work by marking some of the events itself.
      */
     default boolean isParallel() {
       return false;

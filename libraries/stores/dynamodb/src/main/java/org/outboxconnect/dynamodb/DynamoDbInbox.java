@@ -19,7 +19,11 @@ import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;
 import software.amazon.awssdk.services.dynamodb.model.TransactWriteItemsRequest;
 import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
 
-/** Records which events a consumer has applied. Each event's ID is stored in the same transaction as the changes of the <i>handler</i>, which is the consumer's code that applies the event. Thread-safe. */
+/**
+ * Records which events a consumer has applied. Each event's ID is stored in the same transaction as
+ * the changes of the <i>handler</i>, which is the consumer's code that applies the event.
+ * Thread-safe.
+ */
 public final class DynamoDbInbox {
 
   private final String table;
@@ -45,7 +49,8 @@ public final class DynamoDbInbox {
   /**
    * Runs the handler's transaction, unless the event has been applied before.
    *
-   * @param send sends the request to DynamoDB. Pass {@code client::transactWriteItems}, or a call of {@link DynamoDbOutbox#write} if the transaction should also publish events
+   * @param send sends the request to DynamoDB. Pass {@code client::transactWriteItems}, or a call
+   *     of {@link DynamoDbOutbox#write} if the transaction should also publish events
    * @throws TransactionCanceledException if the transaction is cancelled for any cause other than a
    *     duplicate, such as a failed condition of the handler. The exception lists the cancellation
    *     reasons of the handler's actions first.

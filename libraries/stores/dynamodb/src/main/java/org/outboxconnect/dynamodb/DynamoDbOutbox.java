@@ -57,7 +57,8 @@ public final class DynamoDbOutbox {
   private final OutboxWriter rules;
 
   /**
-   * The aggregates whose counter is lower than the sequence number of one of their stored events, as can happen after a restore. Each aggregate is mapped to that sequence number.
+   * The aggregates whose counter is lower than the sequence number of one of their stored events,
+   * as can happen after a restore. Each aggregate is mapped to that sequence number.
    */
   private final Map<String, Long> behind = new ConcurrentHashMap<>();
 
@@ -75,14 +76,18 @@ public final class DynamoDbOutbox {
   /**
    * Creates a writer for a table such as {@code shop.outbox}, with the given settings.
    *
-   * @param rules a writer that is used only for its settings: the payload limit, the storage for large payloads, the topic pattern and the trace context. Its settings for the table, the write mode and locking are ignored
+   * @param rules a writer that is used only for its settings: the payload limit, the storage for
+   *     large payloads, the topic pattern and the trace context. Its settings for the table, the
+   *     write mode and locking are ignored
    */
   public static DynamoDbOutbox of(DynamoDbClient client, String table, OutboxWriter rules) {
     return new DynamoDbOutbox(client, table, rules);
   }
 
   /**
-   * Runs the caller's transaction with these events. If a concurrent writer has appended to one of the same aggregates first, or if DynamoDB has throttled the transaction, this method retries up to 11 times.
+   * Runs the caller's transaction with these events. If a concurrent writer has appended to one of
+   * the same aggregates first, or if DynamoDB has throttled the transaction, this method retries up
+   * to 11 times.
    *
    * @param request the caller's transaction. It must not have a client request token, because each
    *     attempt writes different items.
@@ -113,7 +118,9 @@ public final class DynamoDbOutbox {
   }
 
   /**
-   * Returns a copy of the caller's request in which the events follow the caller's own actions. This method reads the aggregates' counters, but writes nothing. <b>Send the request that it returns.</b>
+   * Returns a copy of the caller's request in which the events follow the caller's own actions.
+   * This method reads the aggregates' counters, but writes nothing. <b>Send the request that it
+   * returns.</b>
    *
    * @throws IllegalArgumentException if the transaction would exceed DynamoDB's limits
    * @throws org.outboxconnect.client.InvalidEventException if an event cannot be delivered
@@ -175,7 +182,10 @@ public final class DynamoDbOutbox {
   }
 
   /**
-   * Queries the highest sequence number that is stored for an aggregate. If the writer lacks the privilege to query, this method returns {@code known}, which is the highest number that the previous attempt to write found to be taken. The retries still make progress in that case, because each attempt skips at least the numbers with which the previous attempt collided.
+   * Queries the highest sequence number that is stored for an aggregate. If the writer lacks the
+   * privilege to query, this method returns {@code known}, which is the highest number that the
+   * previous attempt to write found to be taken. The retries still make progress in that case,
+   * because each attempt skips at least the numbers with which the previous attempt collided.
    */
   private long highestStored(String aggregate, long known) {
     try {

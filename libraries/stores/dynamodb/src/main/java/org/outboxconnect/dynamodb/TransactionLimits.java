@@ -22,7 +22,8 @@ final class TransactionLimits {
   }
 
   /**
-   * Checks the number of actions and their size. The computed size is only a lower bound, because it omits the existing items that the caller updates. Only DynamoDB knows their size.
+   * Checks the number of actions and their size. The computed size is only a lower bound, because
+   * it omits the existing items that the caller updates. Only DynamoDB knows their size.
    */
   static void require(List<TransactWriteItem> actions) {
     requireCount(actions.size());

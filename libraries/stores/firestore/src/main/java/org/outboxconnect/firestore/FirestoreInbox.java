@@ -16,12 +16,21 @@ import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.firestore.internal.Calls;
 import org.outboxconnect.firestore.internal.FirestoreCollections;
 
-/** Records which events a consumer has applied. Each event's ID is stored in the same transaction as the changes of the {@link Handler}, which applies the event. Thread-safe. */
+/**
+ * Records which events a consumer has applied. Each event's ID is stored in the same transaction as
+ * the changes of the {@link Handler}, which applies the event. Thread-safe.
+ */
 public final class FirestoreInbox {
 
-  /** The consumer's code that applies an event. It reads and writes in the transaction that is passed to {@code apply}. */
+  /**
+   * The consumer's code that applies an event. It reads and writes in the transaction that is
+   * passed to {@code apply}.
+   */
   public interface Handler<X extends Exception> {
-    /** Applies the event. After a conflict, Firestore retries the transaction, so this method can run again. */
+    /**
+     * Applies the event. After a conflict, Firestore retries the transaction, so this method can
+     * run again.
+     */
     void run() throws X;
   }
 

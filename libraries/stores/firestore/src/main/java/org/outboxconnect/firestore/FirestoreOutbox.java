@@ -70,7 +70,9 @@ public final class FirestoreOutbox {
   /**
    * Creates a writer for an outbox of any name.
    *
-   * @param rules a writer that is used only for its settings: the payload limit, the storage for large payloads, the topic pattern and the trace context. Its settings for the table, the write mode and locking are ignored
+   * @param rules a writer that is used only for its settings: the payload limit, the storage for
+   *     large payloads, the topic pattern and the trace context. Its settings for the table, the
+   *     write mode and locking are ignored
    */
   public static FirestoreOutbox of(Firestore firestore, String name, OutboxWriter rules) {
     return new FirestoreOutbox(firestore, StoredForm.requireName(name), rules);
@@ -126,7 +128,9 @@ public final class FirestoreOutbox {
       for (OutboxWriter.Row row : rows) {
         Map<String, Object> fields = StoredForm.fieldsOf(row, ++sequence);
         fields.put(StoredForm.CREATED_AT, FieldValue.serverTimestamp());
-        // If the outbox uses hashed keys, the document's key is the event ID with a hash in front. But if a document already exists under the plain event ID, use that key again, so that the commit fails as it does for any duplicate ID.
+        // If the outbox uses hashed keys, the document's key is the event ID with a hash in front.
+        // But if a document already exists under the plain event ID, use that key again, so that
+        // the commit fails as it does for any duplicate ID.
         String key =
             setting.exists() && !taken.contains(row.id()) ? EventKeys.of(row.id()) : row.id();
         transaction.create(events.document(key), fields);
@@ -136,8 +140,9 @@ public final class FirestoreOutbox {
   }
 
   /**
-   * Returns the document whose existence tells writers to put a hash in front of each event's key (see {@link EventKeys}). The document is cached for a minute. It is read outside the transaction, because a read inside the transaction
-   * would lock it.
+   * Returns the document whose existence tells writers to put a hash in front of each event's key
+   * (see {@link EventKeys}). The document is cached for a minute. It is read outside the
+   * transaction, because a read inside the transaction would lock it.
    */
   private DocumentSnapshot keySetting() {
     DocumentSnapshot known = keys;

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.outboxconnect.firestore.internal.Calls;
 
-/** Performs the reads that precede a write to an outbox or inbox, and checks that the outbox or inbox is installed. Thread-safe. */
+/**
+ * Performs the reads that precede a write to an outbox or inbox, and checks that the outbox or
+ * inbox is installed. Thread-safe.
+ */
 final class Reads {
 
   private static final long VALID_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -29,9 +32,9 @@ final class Reads {
   List<DocumentSnapshot> of(Transaction transaction, List<DocumentReference> documents) {
     long now = System.nanoTime();
     if (now - installedUntilNanos >= 0) {
-      // The marker document shows that the outbox or inbox is installed. It is read outside the transaction, because a read inside the transaction would lock it.
-      if (!Calls.await(marker.get())
-          .exists()) {
+      // The marker document shows that the outbox or inbox is installed. It is read outside the
+      // transaction, because a read inside the transaction would lock it.
+      if (!Calls.await(marker.get()).exists()) {
         throw new IllegalStateException(
             "Cannot write to %s: it is not installed. [Hint: check the name, or run outboxctl install, with --inbox for an inbox]"
                 .formatted(what));

@@ -24,7 +24,10 @@ import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.mongodb.internal.MongoInboxCollection;
 import org.outboxconnect.mongodb.internal.MongoStore;
 
-/** Records which events a consumer has applied. Each event's ID is stored in the same MongoDB transaction in which the consumer applies the event. Thread-safe. */
+/**
+ * Records which events a consumer has applied. Each event's ID is stored in the same MongoDB
+ * transaction in which the consumer applies the event. Thread-safe.
+ */
 public final class MongoInbox {
 
   private final MongoCollection<Document> inbox;
@@ -64,7 +67,8 @@ public final class MongoInbox {
   }
 
   /**
-   * Records an event's ID, and returns whether the event is new or a duplicate. A duplicate does not abort the transaction.
+   * Records an event's ID, and returns whether the event is new or a duplicate. A duplicate does
+   * not abort the transaction.
    *
    * @throws IllegalStateException if the session has no active transaction, its write concern would
    *     allow a failover to undo the commit, or the inbox is not installed
@@ -73,7 +77,10 @@ public final class MongoInbox {
     return recordAll(session, List.of(requireNonNull(id, "id"))).get(0);
   }
 
-  /** Like {@link #record} for each ID, in one round trip. If an ID occurs more than once in the list, its later occurrences count as duplicates. */
+  /**
+   * Like {@link #record} for each ID, in one round trip. If an ID occurs more than once in the
+   * list, its later occurrences count as duplicates.
+   */
   public List<InboxOutcome> recordAll(ClientSession session, List<UUID> ids) {
     check.require(session);
     Bson expiry =

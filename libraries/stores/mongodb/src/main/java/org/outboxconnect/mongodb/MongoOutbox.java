@@ -73,7 +73,9 @@ public final class MongoOutbox {
   /**
    * Creates a writer for an outbox of any name.
    *
-   * @param rules a writer that is used only for its settings: the payload limit, the storage for large payloads, the topic pattern and the trace context. Its settings for the table, the write mode and locking are ignored
+   * @param rules a writer that is used only for its settings: the payload limit, the storage for
+   *     large payloads, the topic pattern and the trace context. Its settings for the table, the
+   *     write mode and locking are ignored
    */
   public static MongoOutbox of(
       MongoClient client, String database, String name, OutboxWriter rules) {
@@ -109,7 +111,9 @@ public final class MongoOutbox {
   }
 
   /**
-   * Appends events in the order of the list. Let every {@link MongoException} from this method propagate, and do not continue with the transaction. Such an exception means that the server has aborted the transaction, or that the outcome is unknown.
+   * Appends events in the order of the list. Let every {@link MongoException} from this method
+   * propagate, and do not continue with the transaction. Such an exception means that the server
+   * has aborted the transaction, or that the outcome is unknown.
    *
    * @throws IllegalStateException if the session has no active transaction, its write concern would
    *     allow a failover to undo the commit, or the outbox is not installed; nothing has been

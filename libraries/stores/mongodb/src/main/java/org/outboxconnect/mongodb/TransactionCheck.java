@@ -14,8 +14,10 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.mongodb.internal.MongoStore;
 
 /**
- * Checks the caller's MongoDB session before a write to the outbox or inbox. The check refuses the write if the session has no active transaction, or if a failover could undo the commit. It also refuses the write if the outbox or inbox is not installed, because MongoDB would then create the collection implicitly, without its indexes.
- * Thread-safe.
+ * Checks the caller's MongoDB session before a write to the outbox or inbox. The check refuses the
+ * write if the session has no active transaction, or if a failover could undo the commit. It also
+ * refuses the write if the outbox or inbox is not installed, because MongoDB would then create the
+ * collection implicitly, without its indexes. Thread-safe.
  */
 final class TransactionCheck {
 

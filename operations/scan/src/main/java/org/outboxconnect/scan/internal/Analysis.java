@@ -19,7 +19,10 @@ import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * Finds dual writes in the source code of a scanned program. The analysis follows calls and in-process events, such as Spring's application events. It looks for a <i>routine</i>, which is a method or function, that both publishes a message and writes to the database. Each dual write is reported once, in the innermost routine that does both.
+ * Finds dual writes in the source code of a scanned program. The analysis follows calls and
+ * in-process events, such as Spring's application events. It looks for a <i>routine</i>, which is a
+ * method or function, that both publishes a message and writes to the database. Each dual write is
+ * reported once, in the innermost routine that does both.
  */
 public final class Analysis {
 
@@ -39,7 +42,10 @@ public final class Analysis {
      */
     SENDS,
     WRITES,
-    /** The code writes to the database, or makes a call that may cause a write when a transaction commits. An example is a setter of an entity that an ORM manages. */
+    /**
+     * The code writes to the database, or makes a call that may cause a write when a transaction
+     * commits. An example is a setter of an entity that an ORM manages.
+     */
     MAY_CHANGE
   }
 
@@ -47,7 +53,10 @@ public final class Analysis {
    * The effects of a routine or call that are passed on to its callers.
    *
    * @param publishes the published messages that have not yet been reported as part of a dual write
-   * @param notices the places about which the report adds a caution, because they behave differently once a send goes through the outbox. These are sends in exception handlers, and callbacks that are attached to a send. A place is included only if it would run in a caller's transaction.
+   * @param notices the places about which the report adds a caution, because they behave
+   *     differently once a send goes through the outbox. These are sends in exception handlers, and
+   *     callbacks that are attached to a send. A place is included only if it would run in a
+   *     caller's transaction.
    */
   private record Effects(Set<Effect> kinds, Set<Publish> publishes, Set<Place> notices) {
     Effects() {
@@ -68,7 +77,10 @@ public final class Analysis {
     return findings;
   }
 
-  /** Returns the locations, as {@code path:line}, at which hand-written code publishes the rows of an outbox table. */
+  /**
+   * Returns the locations, as {@code path:line}, at which hand-written code publishes the rows of
+   * an outbox table.
+   */
   Set<String> relays() {
     return relays;
   }
@@ -138,7 +150,8 @@ public final class Analysis {
   }
 
   /**
-   * Follows a call that raises an in-process event. It finds the listeners that may receive the event, and adds the messages that those listeners publish to {@code publishes}.
+   * Follows a call that raises an in-process event. It finds the listeners that may receive the
+   * event, and adds the messages that those listeners publish to {@code publishes}.
    */
   private void raise(Place place, Set<Publish> publishes, int depth) {
     Argument event = place.call().argument(0);
@@ -175,7 +188,11 @@ public final class Analysis {
   }
 
   /**
-   * Completes a message that a called routine publishes, with the argument of the call at {@code place}. The called routine may take the message's topic as a parameter, or the in-process event whose listener sends the message. This method then fills in that topic or event from the argument. Returns empty if the argument's type shows that the listener cannot receive the event.
+   * Completes a message that a called routine publishes, with the argument of the call at {@code
+   * place}. The called routine may take the message's topic as a parameter, or the in-process event
+   * whose listener sends the message. This method then fills in that topic or event from the
+   * argument. Returns empty if the argument's type shows that the listener cannot receive the
+   * event.
    */
   private Optional<Publish> bind(Publish publish, Place place) {
     Argument argument = place.call().argument(publish.parameter());

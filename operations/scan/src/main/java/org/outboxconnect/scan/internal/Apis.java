@@ -11,7 +11,12 @@ import org.outboxconnect.scan.internal.Routine.Argument;
 import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
-/** Recognizes the calls and annotations of libraries that publish messages, write to databases or begin transactions. The scanner of {@code outboxctl scan} uses these rules to find dual writes in an application's source code. In a call such as {@code orders.save(order)}, the receiver is the object before the dot. */
+/**
+ * Recognizes the calls and annotations of libraries that publish messages, write to databases or
+ * begin transactions. The scanner of {@code outboxctl scan} uses these rules to find dual writes in
+ * an application's source code. In a call such as {@code orders.save(order)}, the receiver is the
+ * object before the dot.
+ */
 final class Apis {
 
   static final String SQL_WRITE = "<sql>";
@@ -96,7 +101,9 @@ final class Apis {
   }
 
   /**
-   * Whether a call into a library sends a message. In Java, the receiver must also be named like the client of a message broker, judging by its type if that is known. In the other languages, some method names, such as {@code basic_publish}, are enough by themselves.
+   * Whether a call into a library sends a message. In Java, the receiver must also be named like
+   * the client of a message broker, judging by its type if that is known. In the other languages,
+   * some method names, such as {@code basic_publish}, are enough by themselves.
    */
   static boolean publishes(Call call, Language language) {
     if (call.receiver().isEmpty() || receiverIs(NOT_A_BROKER, call) || isOutbox(call)) {
@@ -118,7 +125,8 @@ final class Apis {
    * an exception and are always judged by name, because they often hide their writes in a driver or
    * an ORM.
    *
-   * @param libraryTypes the types from libraries that the receiver is or extends. A type counts as a library type if the scanned source does not declare it.
+   * @param libraryTypes the types from libraries that the receiver is or extends. A type counts as
+   *     a library type if the scanned source does not declare it.
    */
   static boolean writes(Call call, Language language, List<String> libraryTypes, boolean hasBody) {
     if (call.name().equals(SQL_WRITE)) {
@@ -129,10 +137,7 @@ final class Apis {
     // producer, a message or a query, and do not store data.
     if (receiverIs(NOT_A_STORE, call)
         || libraryTypes.stream().anyMatch(type -> is(NOT_A_STORE, type))
-        || (call.name().startsWith("create")
-            && receiverIs(
-                SESSION,
-                call))) {
+        || (call.name().startsWith("create") && receiverIs(SESSION, call))) {
       return false;
     }
     if (is(WRITE, call.name())
@@ -151,7 +156,9 @@ final class Apis {
   }
 
   /**
-   * Whether a call may change data in a transaction. The scanner uses this guess when the scanned source does not contain the body of the called method. The calls that may change data include any call that is made only for its effect on an object, such as a setter, because an ORM stores
+   * Whether a call may change data in a transaction. The scanner uses this guess when the scanned
+   * source does not contain the body of the called method. The calls that may change data include
+   * any call that is made only for its effect on an object, such as a setter, because an ORM stores
    * changed entities at the commit.
    */
   static boolean mayChange(Call call) {
@@ -173,7 +180,10 @@ final class Apis {
     return is(QUERY, call.name());
   }
 
-  /** Whether the name or type of the call's receiver suggests a client of a message broker, such as {@code KafkaTemplate}. */
+  /**
+   * Whether the name or type of the call's receiver suggests a client of a message broker, such as
+   * {@code KafkaTemplate}.
+   */
   static boolean isBroker(Call call) {
     return receiverIs(BROKER, call);
   }
@@ -210,7 +220,9 @@ final class Apis {
   }
 
   /**
-   * Returns the topic argument of a send that our Spring Boot starter can redirect to the outbox, such as {@code KafkaTemplate.send}. The starter redirects such a send if its topic is listed in {@code outbox.kafka.topics}. For any other call, the result is {@link Argument#UNKNOWN}.
+   * Returns the topic argument of a send that our Spring Boot starter can redirect to the outbox,
+   * such as {@code KafkaTemplate.send}. The starter redirects such a send if its topic is listed in
+   * {@code outbox.kafka.topics}. For any other call, the result is {@link Argument#UNKNOWN}.
    */
   static Argument topicOf(Call call) {
     return call.name().equals("send")
@@ -251,7 +263,8 @@ final class Apis {
   /**
    * Returns the scope in which code runs, such as in a transaction or after the commit. The code is
    * either a callback that is passed to the named method, or the named method itself if it is a
-   * transaction hook such as {@code afterCommit}. If the names do not determine a scope, the result is {@code outer}, the scope of the surrounding code.
+   * transaction hook such as {@code afterCommit}. If the names do not determine a scope, the result
+   * is {@code outer}, the scope of the surrounding code.
    */
   static Scope scopeOf(String receiver, String name, Scope outer) {
     String owner = receiver.toLowerCase(Locale.ROOT);
@@ -287,7 +300,10 @@ final class Apis {
     return text.matches("(?s).*@\\S*Async\\b.*") ? Scope.ASYNC : outer;
   }
 
-  /** Whether the call attaches a callback to a future, as {@code whenComplete} does. Such a callback runs at once if the future is already complete. */
+  /**
+   * Whether the call attaches a callback to a future, as {@code whenComplete} does. Such a callback
+   * runs at once if the future is already complete.
+   */
   static boolean isCallback(Call call) {
     return call.name().matches("whenComplete|then(Accept|Apply|Run|Compose)");
   }

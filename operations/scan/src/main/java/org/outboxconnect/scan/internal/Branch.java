@@ -27,7 +27,9 @@ final class Branch {
   private final Kind kind;
 
   /**
-   * The enclosing block that this block jumps out of, for example with {@code return}. The rest of the enclosing block does not run after the jump. The field is set only for a {@link Kind#ARM} that ends with a jump.
+   * The enclosing block that this block jumps out of, for example with {@code return}. The rest of
+   * the enclosing block does not run after the jump. The field is set only for a {@link Kind#ARM}
+   * that ends with a jump.
    */
   private @Nullable Branch leaves;
 
@@ -57,7 +59,11 @@ final class Branch {
     return outwards().anyMatch(each -> each.isHandler);
   }
 
-  /** Records that this block ends with a jump out of the nearest enclosing block of the given kind. If the current function has no such block, the jump leaves the function. The method does nothing unless this block is a {@link Kind#ARM}. */
+  /**
+   * Records that this block ends with a jump out of the nearest enclosing block of the given kind.
+   * If the current function has no such block, the jump leaves the function. The method does
+   * nothing unless this block is a {@link Kind#ARM}.
+   */
   void jumpsOutOf(Kind target) {
     if (kind == Kind.ARM) {
       leaves =
@@ -69,7 +75,9 @@ final class Branch {
   }
 
   /**
-   * Whether the block {@code later} is skipped whenever this block runs. That is the case if the two blocks are alternatives, or if this block jumps past {@code later}. The block {@code later} must come after this block in the source.
+   * Whether the block {@code later} is skipped whenever this block runs. That is the case if the
+   * two blocks are alternatives, or if this block jumps past {@code later}. The block {@code later}
+   * must come after this block in the source.
    */
   boolean excludes(Branch later) {
     boolean runsAnyway =

@@ -10,7 +10,10 @@ import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * Finds the callbacks in the scanned source code that run after the commit or on another thread. An application often passes such a callback, for example a lambda, to a helper method of its own that runs it later. This class gives the calls inside the callback the matching {@link Scope}, which says when a call runs relative to the database transaction.
+ * Finds the callbacks in the scanned source code that run after the commit or on another thread. An
+ * application often passes such a callback, for example a lambda, to a helper method of its own
+ * that runs it later. This class gives the calls inside the callback the matching {@link Scope},
+ * which says when a call runs relative to the database transaction.
  */
 final class Callbacks {
 
@@ -67,11 +70,7 @@ final class Callbacks {
     detach(helper);
     // Find the parameter that receives the argument. If the call has more arguments than the helper
     // has parameters, the extra arguments belong to the last parameter (varargs).
-    int parameter =
-        Math.min(
-            index,
-            helper.parameterNames.size()
-                - 1);
+    int parameter = Math.min(index, helper.parameterNames.size() - 1);
     String name = helper.parameterNames.get(parameter);
     List<Scope> runs =
         helper.calls.stream()
@@ -93,7 +92,10 @@ final class Callbacks {
   }
 
   /**
-   * Whether the helper's class has a method {@code afterCommit()} or {@code afterCompletion}, as Spring's {@code TransactionSynchronization} does. If a helper in such a class does not run its callback itself, the scanner assumes that the class stores the callback and runs it after the commit.
+   * Whether the helper's class has a method {@code afterCommit()} or {@code afterCompletion}, as
+   * Spring's {@code TransactionSynchronization} does. If a helper in such a class does not run its
+   * callback itself, the scanner assumes that the class stores the callback and runs it after the
+   * commit.
    */
   private boolean isHook(Routine helper) {
     return Stream.of("afterCommit", "afterCompletion")

@@ -7,7 +7,11 @@ import org.jspecify.annotations.Nullable;
  * A place in the source code that publishes a message, but not atomically with the database's
  * commit.
  *
- * @param confidence {@code finding} if the scanner is certain, and {@code candidate} if it is not. The scanner is uncertain in three cases. First, the source is not Java, so it was only matched against patterns instead of being parsed. Second, a listener of in-process events sends the message, and the declared types do not show whether that listener receives the raised event. Third, the scanner found neither a transaction nor a database write.
+ * @param confidence {@code finding} if the scanner is certain, and {@code candidate} if it is not.
+ *     The scanner is uncertain in three cases. First, the source is not Java, so it was only
+ *     matched against patterns instead of being parsed. Second, a listener of in-process events
+ *     sends the message, and the declared types do not show whether that listener receives the
+ *     raised event. Third, the scanner found neither a transaction nor a database write.
  * @param transaction the method that begins the transaction of the database write; null if the code
  *     may run without a transaction
  */

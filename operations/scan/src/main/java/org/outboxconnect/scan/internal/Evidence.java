@@ -8,11 +8,15 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Collects the lines of a scanned source tree that show which parts of an outbox setup the application already has, such as a relay, an inbox or a cleanup job. */
+/**
+ * Collects the lines of a scanned source tree that show which parts of an outbox setup the
+ * application already has, such as a relay, an inbox or a cleanup job.
+ */
 public final class Evidence {
 
   /**
-   * The parts of an outbox setup that the scanner looks for. Each part has a regular expression, and a line that matches the expression is evidence that the application has that part.
+   * The parts of an outbox setup that the scanner looks for. Each part has a regular expression,
+   * and a line that matches the expression is evidence that the application has that part.
    */
   enum Kind {
     CDC_RELAY("OutboxCdcSource|outboxctl\\b.* install(?!.*polling)"),
@@ -55,7 +59,9 @@ public final class Evidence {
     }
   }
 
-  /** Returns the lines that are evidence of the given part of the setup, each as {@code file:line}. */
+  /**
+   * Returns the lines that are evidence of the given part of the setup, each as {@code file:line}.
+   */
   Set<String> of(Kind kind) {
     return places.getOrDefault(kind, Set.of());
   }

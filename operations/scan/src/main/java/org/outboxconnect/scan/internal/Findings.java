@@ -18,7 +18,11 @@ import org.outboxconnect.scan.internal.Routine.Argument;
 import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
-/** Turns the dual writes that {@link Analysis} finds in scanned source code into entries of the report. Each entry is a {@link DualWrite}, which explains the risk, names the method that begins the transaction, and suggests a replacement that uses the outbox. */
+/**
+ * Turns the dual writes that {@link Analysis} finds in scanned source code into entries of the
+ * report. Each entry is a {@link DualWrite}, which explains the risk, names the method that begins
+ * the transaction, and suggests a replacement that uses the outbox.
+ */
 final class Findings {
 
   /**
@@ -49,7 +53,11 @@ final class Findings {
   private final Set<Place> hooks = new LinkedHashSet<>();
 
   /**
-   * Creates an instance without findings. The function {@code notices} takes a routine (a method or function), and returns the places for which the report adds a caution. The places are in that routine or in the code that it calls. Each is either a send in an exception handler, or a callback that is attached to a send. Both kinds behave differently once the send goes through the outbox.
+   * Creates an instance without findings. The function {@code notices} takes a routine (a method or
+   * function), and returns the places for which the report adds a caution. The places are in that
+   * routine or in the code that it calls. Each is either a send in an exception handler, or a
+   * callback that is attached to a send. Both kinds behave differently once the send goes through
+   * the outbox.
    */
   Findings(Settings settings, Transactions transactions, Function<Routine, Set<Place>> notices) {
     this.notices = notices;
@@ -70,7 +78,9 @@ final class Findings {
   }
 
   /**
-   * Records a call that publishes a message from a hook, which is code that runs after a commit. The dual write is normally reported in the transaction that triggers the hook. If the scan finds no such transaction, the dual write is reported at the hook itself.
+   * Records a call that publishes a message from a hook, which is code that runs after a commit.
+   * The dual write is normally reported in the transaction that triggers the hook. If the scan
+   * finds no such transaction, the dual write is reported at the hook itself.
    */
   void addHook(Place hook) {
     hooks.add(hook);
@@ -162,7 +172,10 @@ final class Findings {
   }
 
   /**
-   * Returns the cautions for a user who replaces the direct send with a write to the outbox. A direct send survives a rollback, but a write to the outbox does not. A rollback would therefore discard a message that an exception handler sends to report a failure. In addition, a callback that is attached to the send would run inside the transaction.
+   * Returns the cautions for a user who replaces the direct send with a write to the outbox. A
+   * direct send survives a rollback, but a write to the outbox does not. A rollback would therefore
+   * discard a message that an exception handler sends to report a failure. In addition, a callback
+   * that is attached to the send would run inside the transaction.
    */
   private String caution(Site site, @Nullable Routine transaction) {
     Routine around =

@@ -5,7 +5,11 @@ import java.util.Deque;
 import java.util.regex.Pattern;
 import org.outboxconnect.scan.internal.Branch.Kind;
 
-/** Derives the control flow of a scanned source file from keywords and indentation, line by line. The scanner uses this class for the languages that it does not parse. Each line is assigned to a {@link Branch}, which is a block such as a loop body or an {@code else} block. */
+/**
+ * Derives the control flow of a scanned source file from keywords and indentation, line by line.
+ * The scanner uses this class for the languages that it does not parse. Each line is assigned to a
+ * {@link Branch}, which is a block such as a loop body or an {@code else} block.
+ */
 final class IndentedBranches {
 
   private static final Pattern IF = Pattern.compile("(?:(?:va[lr] \\w+ =|return) )?if\\b.*");
@@ -21,7 +25,10 @@ final class IndentedBranches {
   private final Deque<Block> blocks = new ArrayDeque<>();
   private String previous = "";
 
-  /** The number of parentheses that are still open in the condition of the current {@code if} or {@code else}. While the number is positive, the condition continues on the next line. */
+  /**
+   * The number of parentheses that are still open in the condition of the current {@code if} or
+   * {@code else}. While the number is positive, the condition continues on the next line.
+   */
   private long openInHeader;
 
   /**
@@ -98,7 +105,9 @@ final class IndentedBranches {
               : previous.equals("fallthrough");
       return !fallsThrough;
     }
-    // Decide whether this line belongs to the same group of alternatives as the preceding block, as an "else" belongs to its "if". A closing brace on its own line also stays in the group, so that an "else" or "catch" on the next line can still join that group.
+    // Decide whether this line belongs to the same group of alternatives as the preceding block, as
+    // an "else" belongs to its "if". A closing brace on its own line also stays in the group, so
+    // that an "else" or "catch" on the next line can still join that group.
     return isWhenEntry(code)
         || code.equals("}")
         || CATCH.matcher(code).matches()

@@ -27,7 +27,8 @@ final class JavaBranches {
   private JavaBranches() {}
 
   /**
-   * Creates a {@link Branch} for each child of a syntax node that runs in a block of its own, such as the body of a loop. The result maps each such child to its branch.
+   * Creates a {@link Branch} for each child of a syntax node that runs in a block of its own, such
+   * as the body of a loop. The result maps each such child to its branch.
    */
   static IdentityHashMap<Node, Branch> of(Node node, Branch outer) {
     IdentityHashMap<Node, Branch> blocks = new IdentityHashMap<>();
@@ -50,7 +51,10 @@ final class JavaBranches {
         arm = fallsThrough ? arm : choice.child(Kind.ARM);
       }
     } else if (node instanceof TryStmt attempt) {
-      // Treat the try block and its catch blocks as alternatives, of which only one runs. A message that a catch block sends reports or repairs a failure. It does not announce what the try block wrote to the database, so the scanner must not report that write and that message as a dual write.
+      // Treat the try block and its catch blocks as alternatives, of which only one runs. A message
+      // that a catch block sends reports or repairs a failure. It does not announce what the try
+      // block wrote to the database, so the scanner must not report that write and that message as
+      // a dual write.
       blocks.put(attempt.getTryBlock(), choice.child(Kind.ARM).child(Kind.TRY));
       attempt.getCatchClauses().forEach(each -> arm(each, choice, blocks));
       attempt.getFinallyBlock().ifPresent(each -> blocks.put(each, outer.child(Kind.FINALLY)));

@@ -36,7 +36,9 @@ import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * Converts the calls in one Java method of the scanned source code into {@link Call} objects. The types and values of a call's arguments and of its receiver (the object before the dot) come from the declarations in the source.
+ * Converts the calls in one Java method of the scanned source code into {@link Call} objects. The
+ * types and values of a call's arguments and of its receiver (the object before the dot) come from
+ * the declarations in the source.
  */
 final class JavaCalls {
 
@@ -52,7 +54,9 @@ final class JavaCalls {
   private final Set<String> created = new HashSet<>();
 
   /**
-   * Maps each callback (a lambda, method reference or anonymous class) to the range that its calls occupy in {@link Routine#calls}. The array holds the index of the callback's first call, and the index after its last call.
+   * Maps each callback (a lambda, method reference or anonymous class) to the range that its calls
+   * occupy in {@link Routine#calls}. The array holds the index of the callback's first call, and
+   * the index after its last call.
    */
   private final IdentityHashMap<Node, int[]> bodies = new IdentityHashMap<>();
 
@@ -86,7 +90,10 @@ final class JavaCalls {
     parameters.replaceAll(name -> ambiguous.contains(name) ? "" : name);
   }
 
-  /** Converts a node of the syntax tree into a {@link Call}. Returns null if the node is not a method call, a method reference or a constructor call. */
+  /**
+   * Converts a node of the syntax tree into a {@link Call}. Returns null if the node is not a
+   * method call, a method reference or a constructor call.
+   */
   @Nullable Call of(Node node, Scope scope, Branch branch) {
     if (node instanceof MethodCallExpr call) {
       return call(
@@ -238,7 +245,9 @@ final class JavaCalls {
 
   /**
    * Converts a string expression into an {@link Argument#text()}, in which each variable is
-   * replaced by a placeholder. For example, {@code Topics.PREFIX + ".events"} becomes {@code ${Topics.PREFIX}.events}. The function {@code qualified} turns a variable's name into the name in its placeholder. {@link Settings} later looks up the value under that name.
+   * replaced by a placeholder. For example, {@code Topics.PREFIX + ".events"} becomes {@code
+   * ${Topics.PREFIX}.events}. The function {@code qualified} turns a variable's name into the name
+   * in its placeholder. {@link Settings} later looks up the value under that name.
    */
   static String text(Expression value, UnaryOperator<String> qualified) {
     if (value instanceof StringLiteralExpr literal) {
@@ -260,7 +269,9 @@ final class JavaCalls {
   }
 
   /**
-   * Whether nothing uses the call's result. The source does not show whether the result is used if the call is a method reference or the whole body of a lambda. In both cases, the result counts as unused.
+   * Whether nothing uses the call's result. The source does not show whether the result is used if
+   * the call is a method reference or the whole body of a lambda. In both cases, the result counts
+   * as unused.
    */
   private static boolean isStatement(Node at) {
     // For a method call, "at" is the node of the method's name. Its parent is the call, so the
@@ -293,7 +304,10 @@ final class JavaCalls {
     return name.equals("Session") && isJmsSession(type) ? "JmsSession" : name;
   }
 
-  /** Whether a type named {@code Session} is the JMS interface. The name alone does not show this, because Hibernate also has a type named {@code Session}. */
+  /**
+   * Whether a type named {@code Session} is the JMS interface. The name alone does not show this,
+   * because Hibernate also has a type named {@code Session}.
+   */
   private static boolean isJmsSession(Type type) {
     return type.asString().contains(".jms.")
         || (type.asString().equals("Session")

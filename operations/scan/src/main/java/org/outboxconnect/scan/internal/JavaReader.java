@@ -35,7 +35,9 @@ import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * Parses the Java files of a scanned source tree, and adds each method and constructor to the {@link Program} as a {@link Routine}. The reader uses only the type names that are written in the source, so it needs neither a build nor a class path.
+ * Parses the Java files of a scanned source tree, and adds each method and constructor to the
+ * {@link Program} as a {@link Routine}. The reader uses only the type names that are written in the
+ * source, so it needs neither a build nor a class path.
  */
 final class JavaReader {
 
@@ -45,7 +47,9 @@ final class JavaReader {
               .setLanguageLevel(ParserConfiguration.LanguageLevel.BLEEDING_EDGE)
               .setAttributeComments(false));
 
-  /** Adds the methods of a file to {@code program}. Returns false if the file has a syntax error. */
+  /**
+   * Adds the methods of a file to {@code program}. Returns false if the file has a syntax error.
+   */
   boolean read(String path, String text, Program program) {
     ParseResult<CompilationUnit> result = parser.parse(text);
     CompilationUnit unit =
@@ -121,7 +125,9 @@ final class JavaReader {
   }
 
   /**
-   * Adds a class's string constants to {@code settings}, because they may be topic names. The constants are the values of final fields, and the values that Spring injects with {@code @Value}.
+   * Adds a class's string constants to {@code settings}, because they may be topic names. The
+   * constants are the values of final fields, and the values that Spring injects with
+   * {@code @Value}.
    */
   private static void addConstants(String path, TypeDeclaration<?> type, Settings settings) {
     String owner = type.getNameAsString();
@@ -161,8 +167,8 @@ final class JavaReader {
   }
 
   /**
-   * Adds the calls in a node of the syntax tree, and in all of its descendants, to {@code routine}. Lambdas and anonymous classes count as part of the
-   * method that contains them.
+   * Adds the calls in a node of the syntax tree, and in all of its descendants, to {@code routine}.
+   * Lambdas and anonymous classes count as part of the method that contains them.
    */
   private static void collect(
       Node node, Scope scope, Branch branch, JavaCalls calls, Routine routine) {

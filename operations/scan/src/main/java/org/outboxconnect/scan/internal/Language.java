@@ -5,7 +5,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The programming languages in which {@code outboxctl scan} looks for dual writes. Only Java is parsed. The other languages are read with regular expressions.
+ * The programming languages in which {@code outboxctl scan} looks for dual writes. Only Java is
+ * parsed. The other languages are read with regular expressions.
  */
 enum Language {
   JAVA(
@@ -35,7 +36,10 @@ enum Language {
     return this == KOTLIN || this == GO;
   }
 
-  /** Returns the call with which a program in this language writes to the outbox. The scan's report suggests this call as the replacement for a direct send. */
+  /**
+   * Returns the call with which a program in this language writes to the outbox. The scan's report
+   * suggests this call as the replacement for a direct send.
+   */
   String writeCall() {
     return writeCall;
   }

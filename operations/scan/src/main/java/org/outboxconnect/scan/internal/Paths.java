@@ -5,13 +5,18 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Measures how close two source files are in the directory tree. Several services in one repository often declare types, functions or constants with the same name. The scanner then assumes that a name refers to the declaration that is closest to the file which uses the name.
+ * Measures how close two source files are in the directory tree. Several services in one repository
+ * often declare types, functions or constants with the same name. The scanner then assumes that a
+ * name refers to the declaration that is closest to the file which uses the name.
  */
 final class Paths {
 
   private Paths() {}
 
-  /** Returns the candidates whose paths have the most leading directories in common with the path {@code file}. */
+  /**
+   * Returns the candidates whose paths have the most leading directories in common with the path
+   * {@code file}.
+   */
   static <T> List<T> closest(Collection<T> candidates, Function<T, String> pathOf, String file) {
     int best =
         candidates.stream().mapToInt(each -> sharedDepth(file, pathOf.apply(each))).max().orElse(0);

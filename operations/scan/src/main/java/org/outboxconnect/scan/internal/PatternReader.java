@@ -15,9 +15,10 @@ import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * Finds the functions and calls in Python, JavaScript, TypeScript, Kotlin and Go source code, using regular expressions instead of a parser. Each function or method is added to the {@link Program} as a {@link Routine}. The reader assumes that a block
- * ends where the indentation returns to that of the block's first line. This is true of formatted
- * code in all of these languages.
+ * Finds the functions and calls in Python, JavaScript, TypeScript, Kotlin and Go source code, using
+ * regular expressions instead of a parser. Each function or method is added to the {@link Program}
+ * as a {@link Routine}. The reader assumes that a block ends where the indentation returns to that
+ * of the block's first line. This is true of formatted code in all of these languages.
  */
 final class PatternReader {
 
@@ -117,7 +118,12 @@ final class PatternReader {
     }
   }
 
-  /** Returns the source text without its comments and string literals. Line breaks are kept, so that line numbers stay the same. If a string holds SQL that changes a table or calls an outbox write function, the name of that table or function is added to {@code sqlTables} under the string's line number. */
+  /**
+   * Returns the source text without its comments and string literals. Line breaks are kept, so that
+   * line numbers stay the same. If a string holds SQL that changes a table or calls an outbox write
+   * function, the name of that table or function is added to {@code sqlTables} under the string's
+   * line number.
+   */
   private String blankText(String text, Map<Integer, String> sqlTables) {
     Matcher found = (language == Language.PYTHON ? PYTHON_TEXT : OTHER_TEXT).matcher(text);
     StringBuilder code = new StringBuilder();
@@ -130,7 +136,9 @@ final class PatternReader {
         int at = line;
         Apis.writtenTable(found.group()).ifPresent(table -> sqlTables.put(at, table));
       }
-      // After a multi-line string or comment is removed, the rest of its last line would have no indentation, and would seem to end the enclosing block. Prevent that by indenting the rest of the line deeply.
+      // After a multi-line string or comment is removed, the rest of its last line would have no
+      // indentation, and would seem to end the enclosing block. Prevent that by indenting the rest
+      // of the line deeply.
       int inside = breaks(found.group());
       code.append(before).append("\n".repeat(inside)).append(inside > 0 ? " ".repeat(200) : "");
       line += inside;
@@ -174,8 +182,9 @@ final class PatternReader {
   }
 
   /**
-   * Opens a block for the class or function that starts on a line. Returns the position in the line at which the search for calls should start. For a named function, that position is the end of the function's name. Returns -1 if
-   * no class or function starts on the line.
+   * Opens a block for the class or function that starts on a line. Returns the position in the line
+   * at which the search for calls should start. For a named function, that position is the end of
+   * the function's name. Returns -1 if no class or function starts on the line.
    */
   private int open(String line, int indent) {
     Block outer = blocks.getFirst();
@@ -243,7 +252,11 @@ final class PatternReader {
     return type.lookingAt() && !Apis.isAnyType(type.group(1)) ? type.group(1) : "";
   }
 
-  /** Adds the calls of a line to the routine, and returns the {@link Scope} at the end of the line. The scope says when code runs relative to a database transaction. A call such as {@code transaction(...)} changes the scope of the code that follows it on the line. */
+  /**
+   * Adds the calls of a line to the routine, and returns the {@link Scope} at the end of the line.
+   * The scope says when code runs relative to a database transaction. A call such as {@code
+   * transaction(...)} changes the scope of the code that follows it on the line.
+   */
   private Scope addCalls(Routine routine, int line, String code, int from, Scope outer) {
     Scope scope = outer;
     for (Matcher call = CALL.matcher(code); call.find(); ) {

@@ -46,7 +46,10 @@ final class Program {
     return settings;
   }
 
-  /** Returns the routines of the scanned source that a call may run. Routines that make no calls, such as abstract methods, are left out. The result is empty for a call into a library. */
+  /**
+   * Returns the routines of the scanned source that a call may run. Routines that make no calls,
+   * such as abstract methods, are left out. The result is empty for a call into a library.
+   */
   List<Routine> targets(Routine caller, Call call) {
     List<Routine> fitting =
         declarations(caller, call).filter(each -> !each.calls.isEmpty()).toList();
@@ -55,7 +58,11 @@ final class Program {
         : Paths.closest(fitting, each -> each.path, caller.path);
   }
 
-  /** Returns the library types that the call's receiver is or extends. The receiver is the object on which the method is called. A type counts as a library type if the scanned source does not declare it. */
+  /**
+   * Returns the library types that the call's receiver is or extends. The receiver is the object on
+   * which the method is called. A type counts as a library type if the scanned source does not
+   * declare it.
+   */
   List<String> libraryTypes(Routine caller, Call call) {
     return types.withAncestors(receiverType(caller, call)).stream()
         .filter(type -> !types.declares(type))
@@ -140,7 +147,10 @@ final class Program {
   }
 
   /**
-   * Whether a call may reach a routine, in a language whose types are not known. A matching name is not enough. If the call has a receiver, the receiver's name or type must resemble the name of the routine's class or file. If the call has no receiver, the routine must be visible to the caller, for example because it is in the same file or is imported.
+   * Whether a call may reach a routine, in a language whose types are not known. A matching name is
+   * not enough. If the call has a receiver, the receiver's name or type must resemble the name of
+   * the routine's class or file. If the call has no receiver, the routine must be visible to the
+   * caller, for example because it is in the same file or is imported.
    */
   private boolean fitsByName(Routine caller, Call call, Routine target) {
     if (call.receiver().isEmpty()) {

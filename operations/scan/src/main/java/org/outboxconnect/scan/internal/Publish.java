@@ -6,11 +6,18 @@ import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * A message that the scanned code sends to a broker. To find a dual write, {@link Analysis} starts at the routine (a method or function) that sends the message. It then examines that routine's callers, and their callers, until it finds a routine that also writes to the database. Below, the "current routine" is the routine that the analysis has reached so far. An "in-process event" is an event that stays inside the application, such as a Spring application event. The listener of such an event may send the message.
+ * A message that the scanned code sends to a broker. To find a dual write, {@link Analysis} starts
+ * at the routine (a method or function) that sends the message. It then examines that routine's
+ * callers, and their callers, until it finds a routine that also writes to the database. Below, the
+ * "current routine" is the routine that the analysis has reached so far. An "in-process event" is
+ * an event that stays inside the application, such as a Spring application event. The listener of
+ * such an event may send the message.
  *
  * @param scope when the message is sent, as seen from the current routine, for example after the
  *     commit
- * @param origin the call that sends the message from the listener of an in-process event, or from a callback that runs after the commit or on another thread; null if no such listener or callback is involved
+ * @param origin the call that sends the message from the listener of an in-process event, or from a
+ *     callback that runs after the commit or on another thread; null if no such listener or
+ *     callback is involved
  * @param event the type of in-process event that the listener takes; empty if it takes any type
  * @param topic the topic, as an {@link Argument#text()}, if the message is sent with a Spring class
  *     such as {@code KafkaTemplate}
@@ -29,13 +36,17 @@ record Publish(
     int parameter,
     boolean withChange) {
 
-  /** How the current routine causes the message to be sent: by a send, or by raising an in-process event whose listener sends the message. */
+  /**
+   * How the current routine causes the message to be sent: by a send, or by raising an in-process
+   * event whose listener sends the message.
+   */
   enum Kind {
     SEND,
     /** The routine raises an in-process event of a type that the listener receives. */
     EVENT,
     /**
-     * The routine raises an in-process event, but the declared types do not show whether the listener receives that event.
+     * The routine raises an in-process event, but the declared types do not show whether the
+     * listener receives that event.
      */
     POSSIBLE_EVENT
   }
@@ -44,7 +55,9 @@ record Publish(
   record Place(Routine routine, Call call) {
 
     /**
-     * Whether the routine itself, rather than one of its callers, begins a transaction around the call. The result is also true if the routine is transactional, and the call is in a callback that the routine registers to run after the commit.
+     * Whether the routine itself, rather than one of its callers, begins a transaction around the
+     * call. The result is also true if the routine is transactional, and the call is in a callback
+     * that the routine registers to run after the commit.
      */
     boolean isInTransaction() {
       return call.scope() == Scope.TRANSACTION || routine.scope == Scope.TRANSACTION;
@@ -65,14 +78,16 @@ record Publish(
   }
 
   /**
-   * Returns a copy of this message for the routine that raises the in-process event. Data that the event's listener changes does not count as changed by that routine.
+   * Returns a copy of this message for the routine that raises the in-process event. Data that the
+   * event's listener changes does not count as changed by that routine.
    */
   Publish raised(Kind how, String type, int holder) {
     return new Publish(how, scope, origin, type, topic, holder, kind != Kind.SEND && withChange);
   }
 
   /**
-   * Returns this message with the given place as its origin. That place is a call in a listener, or a call that runs after the commit or on another thread.
+   * Returns this message with the given place as its origin. That place is a call in a listener, or
+   * a call that runs after the commit or on another thread.
    */
   Publish through(Place place) {
     Scope outer = place.call().scope();

@@ -18,7 +18,10 @@ final class Routine {
     /** The call runs on another thread, and therefore outside the caller's transaction. */
     ASYNC;
 
-    /** Whether a call in this scope runs outside the transaction that triggered it, either after the commit or on another thread. */
+    /**
+     * Whether a call in this scope runs outside the transaction that triggered it, either after the
+     * commit or on another thread.
+     */
     boolean isDetached() {
       return this == AFTER_COMMIT || this == ASYNC;
     }
@@ -27,7 +30,8 @@ final class Routine {
   /**
    * One call that a routine makes.
    *
-   * @param receiver the name of the object on which the method is called, such as {@code orders} in {@code this.orders.save(order)}; empty if the call names no object
+   * @param receiver the name of the object on which the method is called, such as {@code orders} in
+   *     {@code this.orders.save(order)}; empty if the call names no object
    * @param type the declared type of the receiver; empty if it is unknown
    * @param command whether the call is made for its effect on an object that may be stored in the
    *     database, like a setter of an entity. This is assumed if the call's result is unused and
@@ -50,7 +54,10 @@ final class Routine {
       return new Call(line, table, "", Apis.SQL_WRITE, Scope.PLAIN, branch, true, null);
     }
 
-    /** Creates a {@code Call} that represents an assignment to a field. The assignment matters because an ORM may store the field's new value at the commit. */
+    /**
+     * Creates a {@code Call} that represents an assignment to a field. The assignment matters
+     * because an ORM may store the field's new value at the commit.
+     */
     static Call assignment(int line, Branch branch) {
       return new Call(line, "", "", Apis.ASSIGNMENT, Scope.PLAIN, branch, true, null);
     }
@@ -91,7 +98,8 @@ final class Routine {
   /**
    * A lambda, method reference or anonymous class that is an argument of a call.
    *
-   * @param receiver the index in {@link #calls} of the call that receives the callback as an argument
+   * @param receiver the index in {@link #calls} of the call that receives the callback as an
+   *     argument
    * @param from the index in {@link #calls} of the first call inside the callback
    * @param to the index after the last call inside the callback
    */
@@ -114,21 +122,31 @@ final class Routine {
    */
   boolean hasOwnTransaction;
 
-  /** The types of the in-process events, such as Spring application events, that this routine listens to. An empty string in the list means that the routine receives events of any type. */
+  /**
+   * The types of the in-process events, such as Spring application events, that this routine
+   * listens to. An empty string in the list means that the routine receives events of any type.
+   */
   List<String> events = List.of();
 
   /**
-   * Whether a framework calls this routine directly, for example to handle a request or on a schedule.
+   * Whether a framework calls this routine directly, for example to handle a request or on a
+   * schedule.
    */
   boolean isEntryPoint;
 
-  /** The types of this routine's parameters; null if the number of parameters is unknown or variable. */
+  /**
+   * The types of this routine's parameters; null if the number of parameters is unknown or
+   * variable.
+   */
   @Nullable List<String> parameters;
 
   /** The return type of this routine; empty if the type is unknown. */
   String returns = "";
 
-  /** Creates a routine without calls. {@code owner} is the name of the routine's class, and is empty for a function that belongs to no class. */
+  /**
+   * Creates a routine without calls. {@code owner} is the name of the routine's class, and is empty
+   * for a function that belongs to no class.
+   */
   Routine(String path, Language language, String owner, String name, Scope scope) {
     this.path = path;
     this.language = language;
@@ -137,7 +155,11 @@ final class Routine {
     this.scope = scope;
   }
 
-  /** Whether a single run of this routine can make both calls. For example, the result is false if one call is in an {@code if} block and the other is in its {@code else} block. It is also false if both arguments are the same call. */
+  /**
+   * Whether a single run of this routine can make both calls. For example, the result is false if
+   * one call is in an {@code if} block and the other is in its {@code else} block. It is also false
+   * if both arguments are the same call.
+   */
   boolean mayMakeBoth(Call one, Call other) {
     int first = calls.indexOf(one);
     int second = calls.indexOf(other);

@@ -23,7 +23,10 @@ public record Scan(
     Analysis analysis,
     Evidence evidence) {
 
-  /** The text that a user puts in a comment of the scanned source to suppress the report of a dual write. */
+  /**
+   * The text that a user puts in a comment of the scanned source to suppress the report of a dual
+   * write.
+   */
   public static final String SUPPRESSION = "outboxctl:ignore";
 
   /** Supplies the text of a file, with line feeds as line ends. */
@@ -73,7 +76,9 @@ public record Scan(
   }
 
   /**
-   * Whether a comment in the scanned file suppresses the dual write on the given line. A comment with {@link #SUPPRESSION} counts if it is on that line, or on a line of its own directly above. The text {@code outboxctl:ignore-file} anywhere in the file applies to all lines.
+   * Whether a comment in the scanned file suppresses the dual write on the given line. A comment
+   * with {@link #SUPPRESSION} counts if it is on that line, or on a line of its own directly above.
+   * The text {@code outboxctl:ignore-file} anywhere in the file applies to all lines.
    */
   private static boolean isSuppressed(int line, String text) {
     List<String> lines = text.lines().toList();

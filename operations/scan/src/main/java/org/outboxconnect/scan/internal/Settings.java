@@ -30,10 +30,16 @@ final class Settings {
   private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{([^:{}]+)(?::([^{}]*))?}");
   private static final int MAX_DEPTH = 20;
 
-  /** Maps each directory that holds a Spring Boot configuration file, such as {@code application.properties}, to the properties that are defined there. */
+  /**
+   * Maps each directory that holds a Spring Boot configuration file, such as {@code
+   * application.properties}, to the properties that are defined there.
+   */
   private final Map<String, Map<String, String>> properties = new HashMap<>();
 
-  /** The string constants, by name. Several files can declare the same name, so the inner map has one value for the path of each declaring file. */
+  /**
+   * The string constants, by name. Several files can declare the same name, so the inner map has
+   * one value for the path of each declaring file.
+   */
   private final Map<String, Map<String, String>> constants = new HashMap<>();
 
   private boolean hasStarter;
@@ -43,7 +49,8 @@ final class Settings {
   }
 
   /**
-   * Reads the file's properties if it is a Spring Boot configuration file. A malformed file is treated as if it listed no topics in {@code outbox.kafka.topics}.
+   * Reads the file's properties if it is a Spring Boot configuration file. A malformed file is
+   * treated as if it listed no topics in {@code outbox.kafka.topics}.
    */
   void read(String path, String text) throws IOException {
     hasStarter |= BUILD_FILE.matcher(path).matches() && STARTER.matcher(text).find();
@@ -102,7 +109,11 @@ final class Settings {
   }
 
   /**
-   * Whether our Spring Boot starter redirects a send to this topic into the outbox. A build file must mention the starter, and the application must list the topic in {@code outbox.kafka.topics}. The method uses the configuration that is closest to the source file {@code path} in the directory tree. If several configurations are equally close, all of them must list the topic.
+   * Whether our Spring Boot starter redirects a send to this topic into the outbox. A build file
+   * must mention the starter, and the application must list the topic in {@code
+   * outbox.kafka.topics}. The method uses the configuration that is closest to the source file
+   * {@code path} in the directory tree. If several configurations are equally close, all of them
+   * must list the topic.
    */
   boolean isOutboxTopic(String topic, String path) {
     List<Map.Entry<String, Map<String, String>>> closest =

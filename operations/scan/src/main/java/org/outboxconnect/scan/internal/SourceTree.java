@@ -58,7 +58,8 @@ public final class SourceTree extends SimpleFileVisitor<Path> {
   @Override
   public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
     String name = String.valueOf(directory.getFileName());
-    // A directory with a name such as "build" or "test" is normally skipped. Below src/main, however, such a directory is a package of the application, so it is scanned.
+    // A directory with a name such as "build" or "test" is normally skipped. Below src/main,
+    // however, such a directory is a package of the application, so it is scanned.
     boolean isPackage = directory.toString().replace('\\', '/').contains("/src/main/");
     boolean skip =
         ALWAYS_SKIPPED.matcher(name).matches() || (!isPackage && SKIPPED.matcher(name).matches());

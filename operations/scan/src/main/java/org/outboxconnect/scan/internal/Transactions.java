@@ -12,7 +12,9 @@ import org.outboxconnect.scan.internal.Publish.Place;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * Finds the database transaction in which a call of the scanned source code runs. This class examines the routine (method or function) that contains the call, and then that routine's callers.
+ * Finds the database transaction in which a call of the scanned source code runs. This class
+ * examines the routine (method or function) that contains the call, and then that routine's
+ * callers.
  */
 final class Transactions {
 
@@ -34,7 +36,8 @@ final class Transactions {
   }
 
   /**
-   * Returns a routine that begins the transaction in which a call runs. The result is empty if at least one chain of callers reaches the call without a transaction.
+   * Returns a routine that begins the transaction in which a call runs. The result is empty if at
+   * least one chain of callers reaches the call without a transaction.
    */
   Optional<Routine> around(Place place) {
     return around(place, new HashMap<>());
@@ -51,8 +54,7 @@ final class Transactions {
     Optional<Routine> own = isAnnotated ? Optional.of(routine) : Optional.empty();
     // Examine the callers of each routine only once, so that recursive calls in the scanned code do
     // not make this search run forever.
-    if (known.putIfAbsent(routine, own)
-        == null) {
+    if (known.putIfAbsent(routine, own) == null) {
       List<Optional<Routine>> outer =
           callersOf(routine)
               .filter(caller -> !isAnnotated || bypassesProxy(caller))
@@ -91,7 +93,10 @@ final class Transactions {
         .orElse(routine);
   }
 
-  /** Whether the called routine {@code target} shares its caller's transaction, so that a rollback of that transaction also undoes the changes of {@code target}. */
+  /**
+   * Whether the called routine {@code target} shares its caller's transaction, so that a rollback
+   * of that transaction also undoes the changes of {@code target}.
+   */
   boolean isSharedWith(Routine target, Place caller) {
     return bypassesProxy(caller) || !(target.hasOwnTransaction || target.scope.isDetached());
   }

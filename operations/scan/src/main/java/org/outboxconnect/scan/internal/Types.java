@@ -24,7 +24,9 @@ final class Types {
   }
 
   /**
-   * Records that the file at {@code path} imports {@code name}. For a Java file, {@code name} is a fully qualified name. For the other languages, the caller splits each import statement into words, and passes each word separately.
+   * Records that the file at {@code path} imports {@code name}. For a Java file, {@code name} is a
+   * fully qualified name. For the other languages, the caller splits each import statement into
+   * words, and passes each word separately.
    */
   void addImport(String path, String name) {
     imports.computeIfAbsent(path, any -> new HashSet<>()).add(name);

@@ -4,8 +4,10 @@ import java.util.Arrays;
 import org.apache.commons.codec.digest.MurmurHash2;
 
 /**
- * Tracks the aggregates of the outbox rows that {@code outboxctl audit} compares with the records in Kafka. Here, an aggregate is one record key in one topic. Each aggregate is identified by a number, which is its index in the arrays of this class. For each aggregate, this class stores what the audit has read from the
- * topic so far.
+ * Tracks the aggregates of the outbox rows that {@code outboxctl audit} compares with the records
+ * in Kafka. Here, an aggregate is one record key in one topic. Each aggregate is identified by a
+ * number, which is its index in the arrays of this class. For each aggregate, this class stores
+ * what the audit has read from the topic so far.
  */
 final class Aggregates {
 
@@ -37,9 +39,7 @@ final class Aggregates {
     hashes[size] = hash(key);
     // Hash the key as Kafka's default partitioner does, so that defaultPartition() can compute the
     // key's partition without storing the key.
-    partitionHashes[size] =
-        MurmurHash2.hash32(key, key.length)
-            & Integer.MAX_VALUE;
+    partitionHashes[size] = MurmurHash2.hash32(key, key.length) & Integer.MAX_VALUE;
     topics[size] = topic;
     index.add(hashes[size] + topic, size);
     return size++;
@@ -87,7 +87,10 @@ final class Aggregates {
   }
 
   /**
-   * Whether the last Kafka record that was read for this aggregate is anything other than the first delivery of an audited row. Such a record was sent by {@code outboxctl replay}, is a duplicate, or belongs to no audited row. In a compacted topic, that record may have replaced the aggregate's earlier records, so the audit does not report those as missing.
+   * Whether the last Kafka record that was read for this aggregate is anything other than the first
+   * delivery of an audited row. Such a record was sent by {@code outboxctl replay}, is a duplicate,
+   * or belongs to no audited row. In a compacted topic, that record may have replaced the
+   * aggregate's earlier records, so the audit does not report those as missing.
    */
   boolean endsWithOtherRecord(int aggregate) {
     return endsWithOtherRecord[aggregate];

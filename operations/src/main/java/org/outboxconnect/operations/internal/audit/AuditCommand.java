@@ -17,7 +17,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Implements {@code outboxctl audit}, which compares the rows that are retained in an outbox with the records in Kafka. */
+/**
+ * Implements {@code outboxctl audit}, which compares the rows that are retained in an outbox with
+ * the records in Kafka.
+ */
 @Command(
     name = "audit",
     description = {
@@ -141,7 +144,10 @@ public final class AuditCommand extends Subcommand {
       Context context, Routing routing, OutboxReader reader, Duration slotWait, Report report) {
 
     /**
-     * Compares one part of the outbox's rows with the Kafka topics. The audit divides the rows into parts so that each part fits in memory. This method reads the rows first, and the topics afterwards. If an event had been published when its row was read, the event is therefore already in its topic, and is not reported as missing.
+     * Compares one part of the outbox's rows with the Kafka topics. The audit divides the rows into
+     * parts so that each part fits in memory. This method reads the rows first, and the topics
+     * afterwards. If an event had been published when its row was read, the event is therefore
+     * already in its topic, and is not reported as missing.
      */
     void compare(Part part) throws Exception {
       Topics topics = new Topics(context.kafka(), context.output());
@@ -149,7 +155,11 @@ public final class AuditCommand extends Subcommand {
           reader.read(part, rows -> new Comparison(fitting(rows), routing, topics, report));
       topics.readOn(comparison.topicNames(), comparison::compare);
       boolean confirmed = comparison.dependsOnSlot() && reader.awaitSlots(slotWait);
-      // Read the table outbox_held, in which the relay keeps the events that it cannot send yet. This must happen after the wait for the slot, and before the topics are read again. The relay stores such an event in the table before the slot advances past the event, and keeps it there until Kafka has it. With this order of reads, the audit finds the event either in the table or in its topic.
+      // Read the table outbox_held, in which the relay keeps the events that it cannot send yet.
+      // This must happen after the wait for the slot, and before the topics are read again. The
+      // relay stores such an event in the table before the slot advances past the event, and keeps
+      // it there until Kafka has it. With this order of reads, the audit finds the event either in
+      // the table or in its topic.
       reader.readHeld(comparison::noteHeld);
       if (confirmed) {
         topics.readOn(comparison.topicNames(), comparison::compare);

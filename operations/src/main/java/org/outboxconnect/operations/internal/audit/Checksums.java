@@ -20,8 +20,11 @@ import org.outboxconnect.records.internal.header.HeaderSet;
 import org.outboxconnect.records.internal.header.InvalidHeadersException;
 
 /**
- * Computes the checksums with which {@code outboxctl audit} compares an outbox row with its Kafka record. One checksum covers the payload, and another covers the headers that the relay builds from the row. Debezium or other SMTs can add further headers to the record, so the comparison must know which header names a row's checksum covers. Such a list of names is called a shape. Each distinct shape is
- * stored once, and rows refer to it by number.
+ * Computes the checksums with which {@code outboxctl audit} compares an outbox row with its Kafka
+ * record. One checksum covers the payload, and another covers the headers that the relay builds
+ * from the row. Debezium or other SMTs can add further headers to the record, so the comparison
+ * must know which header names a row's checksum covers. Such a list of names is called a shape.
+ * Each distinct shape is stored once, and rows refer to it by number.
  */
 final class Checksums {
 
@@ -47,7 +50,8 @@ final class Checksums {
   private long uncompared;
 
   Checksums(HeaderSelection selection) {
-    // Leave the optional header createdAt out of the checksum. The relay may have been configured to write that header only after it had sent the older rows.
+    // Leave the optional header createdAt out of the checksum. The relay may have been configured
+    // to write that header only after it had sent the older rows.
     this.selection = new HeaderSelection(selection.included(), selection.excluded(), false, "");
   }
 
@@ -93,7 +97,10 @@ final class Checksums {
     if (known != null) {
       return known;
     } else if (nameCharacters > MAX_NAME_CHARACTERS) {
-      // The stored header names have exceeded their size limit, so store no further shape, and do not compare this row's headers. The limit also ensures that a shape's number fits in a short: the header name eventType alone adds 9 characters to each shape, so the limit is reached after at most 22,223 shapes that contain this name.
+      // The stored header names have exceeded their size limit, so store no further shape, and do
+      // not compare this row's headers. The limit also ensures that a shape's number fits in a
+      // short: the header name eventType alone adds 9 characters to each shape, so the limit is
+      // reached after at most 22,223 shapes that contain this name.
       uncompared++;
       return UNCOMPARED;
     }

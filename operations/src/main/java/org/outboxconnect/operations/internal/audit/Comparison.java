@@ -22,8 +22,10 @@ import org.outboxconnect.operations.internal.audit.Report.Kind;
 import org.outboxconnect.operations.internal.audit.Rows.Flag;
 
 /**
- * Runs one pass of {@code outboxctl audit}, the command that compares the rows of an outbox with the records in Kafka. A pass covers as many rows as fit in memory. This class first receives the rows, then compares the Kafka records with them, and finally classifies the rows
- * whose record has not arrived.
+ * Runs one pass of {@code outboxctl audit}, the command that compares the rows of an outbox with
+ * the records in Kafka. A pass covers as many rows as fit in memory. This class first receives the
+ * rows, then compares the Kafka records with them, and finally classifies the rows whose record has
+ * not arrived.
  */
 final class Comparison implements Consumer<Row> {
 
@@ -41,7 +43,8 @@ final class Comparison implements Consumer<Row> {
   private final Map<String, Integer> topicsByType = new HashMap<>();
 
   /**
-   * The topics in which a record may be in a different partition than Kafka's default partitioner would choose for its key. A missing record of such a topic could have been in any partition.
+   * The topics in which a record may be in a different partition than Kafka's default partitioner
+   * would choose for its key. A missing record of such a topic could have been in any partition.
    */
   private final Set<String> repartitioned = new HashSet<>();
 
@@ -93,7 +96,9 @@ final class Comparison implements Consumer<Row> {
   }
 
   /**
-   * Compares a Kafka record with the outbox row of the same event. A record without a row is not reported, because its event was written in the mode {@code TRANSIENT}, which keeps no row, or because housekeeping has deleted the row.
+   * Compares a Kafka record with the outbox row of the same event. A record without a row is not
+   * reported, because its event was written in the mode {@code TRANSIENT}, which keeps no row, or
+   * because housekeeping has deleted the row.
    */
   void compare(ConsumerRecord<byte[], byte[]> record) {
     int topic = topicsByName.getOrDefault(record.topic(), NONE);
@@ -143,7 +148,9 @@ final class Comparison implements Consumer<Row> {
   }
 
   /**
-   * Notes that a Kafka record has been found for a row, and returns whether it is the first record found for that row. A record that {@code outboxctl replay} has sent again is counted as a replay, and never as the first record or as a duplicate.
+   * Notes that a Kafka record has been found for a row, and returns whether it is the first record
+   * found for that row. A record that {@code outboxctl replay} has sent again is counted as a
+   * replay, and never as the first record or as a duplicate.
    */
   private boolean noteArrival(int row, ConsumerRecord<byte[], byte[]> record) {
     if (record.headers().lastHeader("outboxReplayId") != null) {
@@ -177,7 +184,9 @@ final class Comparison implements Consumer<Row> {
   }
 
   /**
-   * Reports a record as out of order if it arrived after a later event of its aggregate. Nothing is reported if retention or compaction may have removed an earlier record of the same event. In that case, the given record may be only a duplicate of an event that first arrived in order.
+   * Reports a record as out of order if it arrived after a later event of its aggregate. Nothing is
+   * reported if retention or compaction may have removed an earlier record of the same event. In
+   * that case, the given record may be only a duplicate of an event that first arrived in order.
    */
   private void compareOrder(int row, int aggregate, ConsumerRecord<byte[], byte[]> record) {
     int newest = aggregates.newestRow(aggregate);
@@ -227,7 +236,9 @@ final class Comparison implements Consumer<Row> {
   }
 
   /**
-   * Whether the audit needs the replication slot's position to classify any row for which it has found no record. If the relay has confirmed a slot position beyond such a row, the event should be in Kafka. If the relay has not, the event is still in flight.
+   * Whether the audit needs the replication slot's position to classify any row for which it has
+   * found no record. If the relay has confirmed a slot position beyond such a row, the event should
+   * be in Kafka. If the relay has not, the event is still in flight.
    */
   boolean dependsOnSlot() {
     return absentRows().anyMatch(row -> judge(row, false) != judge(row, true));

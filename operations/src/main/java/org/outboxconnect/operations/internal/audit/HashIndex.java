@@ -25,7 +25,10 @@ final class HashIndex {
     slots[slot] = value + 1;
   }
 
-  /** Looks up a hash, and returns the first candidate value that {@code matches} accepts. Returns {@link #NONE} if there is no such value. */
+  /**
+   * Looks up a hash, and returns the first candidate value that {@code matches} accepts. Returns
+   * {@link #NONE} if there is no such value.
+   */
   int find(long hash, IntPredicate matches) {
     for (int slot = firstSlot(hash); slots[slot] != 0; slot = (slot + 1) % slots.length) {
       if (matches.test(slots[slot] - 1)) {

@@ -33,7 +33,9 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
   private static final int COPY_HEADER_BYTES = 19;
 
   /**
-   * A query that returns SQL text: the FROM and WHERE clauses that select the audited rows. The clauses leave out the rows that {@code outboxctl replay} has inserted. With a polling relay, that command sends an event again by inserting a copy of the event's row.
+   * A query that returns SQL text: the FROM and WHERE clauses that select the audited rows. The
+   * clauses leave out the rows that {@code outboxctl replay} has inserted. With a polling relay,
+   * that command sends an event again by inserting a copy of the event's row.
    */
   private static final String SOURCE =
       """
@@ -124,7 +126,10 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
     }
   }
 
-  /** Reads the outbox's parked, held and spilled events from the table {@code outbox_held}. For each event, {@code sink} receives the event's ID and whether the event is parked. */
+  /**
+   * Reads the outbox's parked, held and spilled events from the table {@code outbox_held}. For each
+   * event, {@code sink} receives the event's ID and whether the event is parked.
+   */
   void readHeld(BiConsumer<UUID, Boolean> sink) throws SQLException {
     if (database.hasOur("outbox_held")
         && database.holds("SELECT pg_relation_size('outbox_held') > 0")) {
@@ -137,7 +142,11 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
     }
   }
 
-  /** Waits until the confirmed position of each of the outbox's slots has reached the current end of the WAL. Returns false if that takes longer than {@code limit}, or if the outbox has no slots to wait for. */
+  /**
+   * Waits until the confirmed position of each of the outbox's slots has reached the current end of
+   * the WAL. Returns false if that takes longer than {@code limit}, or if the outbox has no slots
+   * to wait for.
+   */
   boolean awaitSlots(Duration limit) throws SQLException, InterruptedException {
     if (outbox.relay().matches("polling|switching") || !haveConfirmed("0/0")) {
       return false;

@@ -42,7 +42,10 @@ final class Report {
 
   record Total(String result, long events, String meaning) {}
 
-  /** One event that the report lists as an example. The component {@code record} gives the location of the event's Kafka record, in the form {@code partition@offset}. */
+  /**
+   * One event that the report lists as an example. The component {@code record} gives the location
+   * of the event's Kafka record, in the form {@code partition@offset}.
+   */
   record Example(String result, String id, String topic, @Nullable String record, String detail) {}
 
   private final int limit;

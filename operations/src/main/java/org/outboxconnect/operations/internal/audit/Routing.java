@@ -18,7 +18,10 @@ import org.outboxconnect.records.internal.header.HeaderSelection;
 /** Describes how the relay of an outbox turns rows into records. */
 public final class Routing {
 
-  /** The help text of the option {@code --topic-pattern}. Its dollar sign is doubled, so that the command-line library picocli does not treat the placeholder as a variable. */
+  /**
+   * The help text of the option {@code --topic-pattern}. Its dollar sign is doubled, so that the
+   * command-line library picocli does not treat the placeholder as a variable.
+   */
   public static final String PATTERN_HELP =
       "How topics are named. Default: as the connector does with --connect, otherwise"
           + " $${aggregate_type}.events.";
@@ -52,7 +55,9 @@ public final class Routing {
   }
 
   /**
-   * Returns the routing of an outbox. If {@code --connect} is given, the routing is derived from the settings of the outbox's connector. If {@code pattern}, the value of {@code --topic-pattern}, is not null, it determines the topic names instead of those settings.
+   * Returns the routing of an outbox. If {@code --connect} is given, the routing is derived from
+   * the settings of the outbox's connector. If {@code pattern}, the value of {@code
+   * --topic-pattern}, is not null, it determines the topic names instead of those settings.
    */
   public static Routing of(Context context, Outbox outbox, @Nullable String pattern) {
     List<Connector> connectors = context.hasConnect() ? context.connectorsOf(outbox) : List.of();
@@ -63,7 +68,9 @@ public final class Routing {
   }
 
   /**
-   * Returns the routing of the first connector, or the default routing if the list is empty. If {@code pattern}, the value of {@code --topic-pattern}, is not null, it determines the topic names in both cases.
+   * Returns the routing of the first connector, or the default routing if the list is empty. If
+   * {@code pattern}, the value of {@code --topic-pattern}, is not null, it determines the topic
+   * names in both cases.
    */
   public static Routing of(List<Connector> connectors, @Nullable String pattern) {
     ConnectorModel connector =

@@ -10,14 +10,18 @@ import java.util.function.IntPredicate;
  */
 final class Rows {
 
-  /** The bytes of heap memory that one row needs in this class and in {@link Aggregates} together, including the hash indexes of both classes. */
+  /**
+   * The bytes of heap memory that one row needs in this class and in {@link Aggregates} together,
+   * including the hash indexes of both classes.
+   */
   static final int BYTES_PER_ROW = 80;
 
   enum Flag {
     /** The row's column {@code published_at} is set, which marks the event as published. */
     PUBLISHED,
     /**
-     * The row is a fallback row or a held event. The relay sends such an event from a table, so the replication slot's position does not show whether the event was delivered.
+     * The row is a fallback row or a held event. The relay sends such an event from a table, so the
+     * replication slot's position does not show whether the event was delivered.
      */
     WAITING,
     PARKED,
@@ -33,7 +37,10 @@ final class Rows {
   }
 
   /**
-   * The checksums of the payload and the headers of a row or record. The header checksum covers only certain headers, which can differ from row to row. {@link Checksums} stores each distinct list of covered header names under a number, and {@code shape} is the number of this row's list.
+   * The checksums of the payload and the headers of a row or record. The header checksum covers
+   * only certain headers, which can differ from row to row. {@link Checksums} stores each distinct
+   * list of covered header names under a number, and {@code shape} is the number of this row's
+   * list.
    */
   record Content(int payload, int headers, short shape) {}
 
@@ -66,7 +73,8 @@ final class Rows {
     highIds[size] = id.getMostSignificantBits();
     lowIds[size] = id.getLeastSignificantBits();
     positions[size] = position;
-    // Store the epoch seconds in an int. From the year 2038 on, the cast gives a negative number, so createdMillis() reads the value as unsigned.
+    // Store the epoch seconds in an int. From the year 2038 on, the cast gives a negative number,
+    // so createdMillis() reads the value as unsigned.
     createdSeconds[size] = (int) Math.max(0, createdSecond);
     aggregates[size] = aggregate;
     payloads[size] = content.payload();
@@ -77,7 +85,9 @@ final class Rows {
   }
 
   /**
-   * Returns the number of a row that has the given event ID and that {@code test} accepts, or {@link HashIndex#NONE}. The test lets the caller choose among several rows, because a partitioned outbox can contain the same ID twice.
+   * Returns the number of a row that has the given event ID and that {@code test} accepts, or
+   * {@link HashIndex#NONE}. The test lets the caller choose among several rows, because a
+   * partitioned outbox can contain the same ID twice.
    */
   int find(UUID id, IntPredicate test) {
     long high = id.getMostSignificantBits();

@@ -42,7 +42,10 @@ final class Topics {
   private final Map<String, Integer> partitionCounts = new HashMap<>();
   private final Set<String> compacted = new HashSet<>();
 
-  /** Maps each partition from which Kafka has deleted old records to the timestamp of its first remaining record. The value is {@link #NO_RECORD_YET} until that record has been read. */
+  /**
+   * Maps each partition from which Kafka has deleted old records to the timestamp of its first
+   * remaining record. The value is {@link #NO_RECORD_YET} until that record has been read.
+   */
   private final Map<TopicPartition, Long> deletedUntil = new HashMap<>();
 
   private final Map<TopicPartition, Long> next = new HashMap<>();
@@ -66,7 +69,9 @@ final class Topics {
       if (partitions.isEmpty()) {
         return;
       }
-      // Read up to the high watermarks, which the admin client supplies. Consumer.endOffsets() is not used, because its offsets would stop at the first open Kafka transaction, and the audit would miss the committed records that follow that transaction.
+      // Read up to the high watermarks, which the admin client supplies. Consumer.endOffsets() is
+      // not used, because its offsets would stop at the first open Kafka transaction, and the audit
+      // would miss the committed records that follow that transaction.
       Map<TopicPartition, Long> ends = offsets(partitions, OffsetSpec.latest());
       Map<TopicPartition, Long> starts = offsets(partitions, OffsetSpec.earliest());
       starts.forEach(this::noteStart);

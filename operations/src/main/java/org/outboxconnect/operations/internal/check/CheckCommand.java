@@ -52,7 +52,8 @@ public final class CheckCommand extends Subcommand {
   /**
    * One finding, as the command reports it.
    *
-   * @param source the name of the file that the finding is about; empty if the finding concerns several files
+   * @param source the name of the file that the finding is about; empty if the finding concerns
+   *     several files
    */
   public record Row(
       String source, String severity, String rule, String key, String message, String fix) {

@@ -53,7 +53,8 @@ final class ConnectorFiles {
               .map(Map.Entry::getKey)
               .noneMatch(CONNECTOR_KEY.asMatchPredicate());
     } catch (JsonProcessingException invalid) {
-      // Treat a file with invalid JSON as a connector configuration instead of skipping it. ConnectorCheck then reports the position of the syntax error.
+      // Treat a file with invalid JSON as a connector configuration instead of skipping it.
+      // ConnectorCheck then reports the position of the syntax error.
       return false;
     }
   }

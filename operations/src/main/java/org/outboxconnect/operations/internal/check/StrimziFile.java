@@ -23,14 +23,18 @@ import org.snakeyaml.engine.v2.nodes.SequenceNode;
 import org.snakeyaml.engine.v2.nodes.Tag;
 
 /**
- * Reads Strimzi's KafkaConnector resources from a YAML file. This class reads the YAML parser's nodes directly. Converting the nodes to Java values could change the text of a number, whereas a node keeps that text as it was written.
+ * Reads Strimzi's KafkaConnector resources from a YAML file. This class reads the YAML parser's
+ * nodes directly. Converting the nodes to Java values could change the text of a number, whereas a
+ * node keeps that text as it was written.
  */
 final class StrimziFile {
 
   private static final int MAX_CONNECTORS = 200;
 
   /**
-   * The maximum number of YAML nodes that are visited in one file. The limit is needed because a YAML alias repeats the node that it refers to, so a small file can expand to any number of nodes.
+   * The maximum number of YAML nodes that are visited in one file. The limit is needed because a
+   * YAML alias repeats the node that it refers to, so a small file can expand to any number of
+   * nodes.
    */
   private static final int MAX_NODES = 100_000;
 
@@ -90,7 +94,8 @@ final class StrimziFile {
           .forEach(documents::add);
       return documents;
     } catch (YamlEngineException | StackOverflowError invalid) {
-      // Report only the line and column of the error. The parser's own message is left out, because it quotes the invalid line, which may contain a password.
+      // Report only the line and column of the error. The parser's own message is left out, because
+      // it quotes the invalid line, which may contain a password.
       String place =
           invalid instanceof MarkedYamlEngineException marked
               ? marked

@@ -80,7 +80,9 @@ public final class CleanupCommand extends Subcommand {
   }
 
   /**
-   * Repeats the cleanup until the process is stopped. The list of jobs is built again for each repetition, so that it includes the outboxes and inbox consumers that have been added in the meantime.
+   * Repeats the cleanup until the process is stopped. The list of jobs is built again for each
+   * repetition, so that it includes the outboxes and inbox consumers that have been added in the
+   * meantime.
    */
   private void repeat(Context context, Duration retention, Duration interval)
       throws InterruptedException {

@@ -38,7 +38,8 @@ final class InboxPruning {
       return report.deleted();
     }
     PruneReason reason = report.check().reasons().get(0);
-    // Report why InboxPruner refused to prune. Some of its hints name methods of its Java builder, so replace those hints with hints that name command-line options.
+    // Report why InboxPruner refused to prune. Some of its hints name methods of its Java builder,
+    // so replace those hints with hints that name command-line options.
     String problem = "Nothing was pruned. " + reason.problem();
     throw switch (reason.kind()) {
       case KAFKA_UNREADABLE ->

@@ -11,7 +11,10 @@ import org.outboxconnect.operations.internal.cli.Output;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
-/** Holds and runs the jobs of one round of {@code outboxctl cleanup}, such as deleting an outbox's expired rows. If a job fails, the other jobs still run. */
+/**
+ * Holds and runs the jobs of one round of {@code outboxctl cleanup}, such as deleting an outbox's
+ * expired rows. If a job fails, the other jobs still run.
+ */
 final class Round {
 
   /** The action of a job, which returns the number of rows that it changed. */
@@ -80,7 +83,9 @@ final class Round {
 
   /**
    * Sets the output field {@code completed} to the jobs that succeeded. Call it after the plan from
-   * {@link #asPlan} has been applied. This call corrects the value that applying the plan has written to the same field. That value also lists the failed jobs, because this class catches a job's exception, and the plan therefore counts the job as completed.
+   * {@link #asPlan} has been applied. This call corrects the value that applying the plan has
+   * written to the same field. That value also lists the failed jobs, because this class catches a
+   * job's exception, and the plan therefore counts the job as completed.
    */
   void reportCompleted() {
     output.field("completed", completed);

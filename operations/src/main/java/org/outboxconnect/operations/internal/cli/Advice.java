@@ -25,7 +25,10 @@ final class Advice {
   private final RootCommand root;
 
   /**
-   * The database on which the running command works; null until the command first uses it. If the outbox's schema has been found outside the search path, this database object supplies the schema's name, which is added to the suggested commands as {@code --schema}. A suggested {@code install} needs that option, whereas the other commands find the schema by themselves.
+   * The database on which the running command works; null until the command first uses it. If the
+   * outbox's schema has been found outside the search path, this database object supplies the
+   * schema's name, which is added to the suggested commands as {@code --schema}. A suggested {@code
+   * install} needs that option, whereas the other commands find the schema by themselves.
    */
   @Nullable PostgresDatabase database;
 
@@ -66,7 +69,8 @@ final class Advice {
         options.put("--connect", ConnectClient.withoutLogin(root.connect));
       }
     } catch (IllegalArgumentException | CommandException invalid) {
-      // The value of --url or --connect is invalid, so add no options to the suggested command. The running command reports the invalid value itself.
+      // The value of --url or --connect is invalid, so add no options to the suggested command. The
+      // running command reports the invalid value itself.
       return Map.of();
     }
     options.compute("--schema", (option, old) -> schema != null ? schema : schemaOfRun());

@@ -9,7 +9,10 @@ import picocli.CommandLine.IParameterExceptionHandler;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Reports invalid command-line arguments in one line. The message leaves out any part of an argument that may be a password. */
+/**
+ * Reports invalid command-line arguments in one line. The message leaves out any part of an
+ * argument that may be a password.
+ */
 public final class ArgumentErrors implements IParameterExceptionHandler {
 
   private static final Pattern SECRET = Pattern.compile("(?i)(?<=://)\\S*@|(?<=password=)\\S+");

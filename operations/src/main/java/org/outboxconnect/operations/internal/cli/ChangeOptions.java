@@ -6,7 +6,8 @@ import java.util.List;
 import picocli.CommandLine.Option;
 
 /**
- * Declares the options {@code --dry-run} and {@code --yes} for a command that changes something. This class also applies the command's {@link Plan}, which is the list of its intended changes.
+ * Declares the options {@code --dry-run} and {@code --yes} for a command that changes something.
+ * This class also applies the command's {@link Plan}, which is the list of its intended changes.
  */
 public final class ChangeOptions {
 
@@ -19,7 +20,9 @@ public final class ChangeOptions {
       description = "Apply the plan without asking.")
   private boolean yes;
 
-  // The descriptions of the steps that have been shown, and of the steps that have been completed. Both lists cover all plans that the command has applied so far. A command has a second plan if it can determine some steps only after its first plan has run.
+  // The descriptions of the steps that have been shown, and of the steps that have been completed.
+  // Both lists cover all plans that the command has applied so far. A command has a second plan if
+  // it can determine some steps only after its first plan has run.
   private final List<String> shown = new ArrayList<>();
   private final List<String> completed = new ArrayList<>();
 
@@ -34,7 +37,8 @@ public final class ChangeOptions {
   /**
    * Shows the plan, asks for confirmation, and runs its steps in order.
    *
-   * @return true if any step of this plan, or of an earlier plan of the command, has run; false if there was nothing to apply, or if this is a dry run
+   * @return true if any step of this plan, or of an earlier plan of the command, has run; false if
+   *     there was nothing to apply, or if this is a dry run
    * @throws CommandException if the user declines
    */
   public boolean apply(Plan plan) throws Exception {

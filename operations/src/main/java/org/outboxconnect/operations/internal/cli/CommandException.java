@@ -3,7 +3,10 @@ package org.outboxconnect.operations.internal.cli;
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.TerminalText;
 
-/** An exception that ends a command. Its message is printed as one line on standard error, and must not contain an event's payload or a secret. */
+/**
+ * An exception that ends a command. Its message is printed as one line on standard error, and must
+ * not contain an event's payload or a secret.
+ */
 public final class CommandException extends RuntimeException {
 
   private static final long serialVersionUID = 1;

@@ -21,7 +21,8 @@ import org.outboxconnect.storeadmin.StoreAdmin;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * Provides what one run of a command needs: the command-line options, the output, and the clients for the database, Kafka Connect and Kafka. Each server is contacted only when it is first used.
+ * Provides what one run of a command needs: the command-line options, the output, and the clients
+ * for the database, Kafka Connect and Kafka. Each server is contacted only when it is first used.
  */
 public final class Context implements AutoCloseable {
 
@@ -104,7 +105,9 @@ public final class Context implements AutoCloseable {
   }
 
   /**
-   * Returns the name of the outbox's database role for a purpose, such as {@code monitor} or {@code owner}, so that an error message can mention the role. If the name cannot be determined, this method returns a description such as "the outbox's monitor role".
+   * Returns the name of the outbox's database role for a purpose, such as {@code monitor} or {@code
+   * owner}, so that an error message can mention the role. If the name cannot be determined, this
+   * method returns a description such as "the outbox's monitor role".
    */
   public String role(String purpose) {
     String unknown = "the outbox's %s role".formatted(purpose);
@@ -229,7 +232,9 @@ public final class Context implements AutoCloseable {
     return bootstrapServer().isPresent() || commandConfig().isPresent();
   }
 
-  /** Returns the object that provides the Kafka clients. Throws a usage error if no broker is named. */
+  /**
+   * Returns the object that provides the Kafka clients. Throws a usage error if no broker is named.
+   */
   public Kafka kafka() {
     if (!hasKafka()) {
       throw missing("Kafka", "--bootstrap-server host:9092");

@@ -33,7 +33,11 @@ public final class Failures {
 
   private Failures() {}
 
-  /** Converts a failure to a {@link CommandException} with a message and an exit code for the user. It searches the failure's chain of causes, and uses the first exception whose type it recognizes. */
+  /**
+   * Converts a failure to a {@link CommandException} with a message and an exit code for the user.
+   * It searches the failure's chain of causes, and uses the first exception whose type it
+   * recognizes.
+   */
   public static CommandException explain(Throwable failure, Context context) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof CommandException known) {
@@ -64,7 +68,10 @@ public final class Failures {
         "The command failed: " + failure, "set OUTBOXCTL_DEBUG=1 for a stack trace");
   }
 
-  /** Converts an SQL error to a message and an exit code. The message omits the fields DETAIL and CONTEXT of PostgreSQL's error, because they can quote the contents of a row. */
+  /**
+   * Converts an SQL error to a message and an exit code. The message omits the fields DETAIL and
+   * CONTEXT of PostgreSQL's error, because they can quote the contents of a row.
+   */
   private static CommandException explain(SQLException failure, Context context) {
     ServerErrorMessage server =
         failure instanceof PSQLException psql ? psql.getServerErrorMessage() : null;

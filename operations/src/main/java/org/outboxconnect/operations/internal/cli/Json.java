@@ -14,7 +14,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.function.Function;
 
-/** Converts the results of commands to JSON. Field names are written in snake case, durations in seconds, and times in ISO-8601. */
+/**
+ * Converts the results of commands to JSON. Field names are written in snake case, durations in
+ * seconds, and times in ISO-8601.
+ */
 public final class Json {
 
   /** Reads and writes JSON. */

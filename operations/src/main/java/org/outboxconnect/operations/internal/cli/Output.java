@@ -12,7 +12,8 @@ import org.outboxconnect.contract.internal.TerminalText;
 
 /**
  * Prints the results of a command. In table format, they are printed at once. In JSON format, they
- * are collected as the fields of one object, which is printed at the end. In JSON format, the lines passed to {@link #message} are added to that object, and are also printed on standard error.
+ * are collected as the fields of one object, which is printed at the end. In JSON format, the lines
+ * passed to {@link #message} are added to that object, and are also printed on standard error.
  */
 public final class Output {
 
@@ -92,7 +93,10 @@ public final class Output {
     document.set(name, Json.tree(value));
   }
 
-  /** Prints Java records as a table, with one line per record and one column per component. In JSON format, the records are stored in the field {@code name} instead. */
+  /**
+   * Prints Java records as a table, with one line per record and one column per component. In JSON
+   * format, the records are stored in the field {@code name} instead.
+   */
   public void table(String name, List<? extends Record> rows) {
     field(name, rows);
     if (isJson() || rows.isEmpty()) {
@@ -107,7 +111,10 @@ public final class Output {
     printAligned(lines);
   }
 
-  /** Prints one Java record, with one line per component. In JSON format, the record is stored in the field {@code name} instead. */
+  /**
+   * Prints one Java record, with one line per component. In JSON format, the record is stored in
+   * the field {@code name} instead.
+   */
   public void details(String name, Record value) {
     field(name, value);
     if (!isJson()) {
@@ -135,7 +142,9 @@ public final class Output {
   }
 
   /**
-   * Prints the JSON object, if the output is JSON, and starts a new one. A command that repeats its work until it is stopped, such as {@code cleanup --every}, calls this method after each repetition.
+   * Prints the JSON object, if the output is JSON, and starts a new one. A command that repeats its
+   * work until it is stopped, such as {@code cleanup --every}, calls this method after each
+   * repetition.
    */
   public void flush() {
     if (isJson() && !verbatim) {

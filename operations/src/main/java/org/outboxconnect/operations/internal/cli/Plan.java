@@ -6,9 +6,9 @@ import java.util.List;
 import org.outboxconnect.operations.internal.server.Sql;
 
 /**
- * The list of changes that a command intends to make. A command should derive its plan from the current state of
- * the servers. If the command is repeated, even after a crash, it then plans only the changes that
- * are still missing. {@link ChangeOptions#apply} runs the plan.
+ * The list of changes that a command intends to make. A command should derive its plan from the
+ * current state of the servers. If the command is repeated, even after a crash, it then plans only
+ * the changes that are still missing. {@link ChangeOptions#apply} runs the plan.
  */
 public final class Plan {
 
@@ -34,7 +34,10 @@ public final class Plan {
     this.context = context;
   }
 
-  /** Returns the command's context, which provides the clients for the servers that the plan changes. */
+  /**
+   * Returns the command's context, which provides the clients for the servers that the plan
+   * changes.
+   */
   public Context context() {
     return context;
   }
@@ -49,7 +52,10 @@ public final class Plan {
     script.append(sql).append('\n');
   }
 
-  /** Adds a step that changes the database by running the given SQL statements. A statement that fails may be retried, so each statement must be safe to run again after a failure. */
+  /**
+   * Adds a step that changes the database by running the given SQL statements. A statement that
+   * fails may be retried, so each statement must be safe to run again after a failure.
+   */
   public void sql(String description, List<String> statements) {
     sql(description, statements, () -> Sql.runWithRetries(context, statements));
   }
@@ -69,7 +75,10 @@ public final class Plan {
     return script.toString();
   }
 
-  /** Adds a step to the plan. The description is shown to the user. Write it as an imperative without a full stop, such as "Create the slot". */
+  /**
+   * Adds a step to the plan. The description is shown to the user. Write it as an imperative
+   * without a full stop, such as "Create the slot".
+   */
   public void step(String description, Action action) {
     steps.add(new Step(description, action));
   }

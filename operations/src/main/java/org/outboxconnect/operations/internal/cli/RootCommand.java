@@ -6,7 +6,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
-/** Declares the options that every command accepts. On the command line, they can come before or after the command's name. */
+/**
+ * Declares the options that every command accepts. On the command line, they can come before or
+ * after the command's name.
+ */
 public abstract class RootCommand {
 
   final Terminal terminal;

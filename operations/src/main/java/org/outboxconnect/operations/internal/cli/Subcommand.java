@@ -25,14 +25,19 @@ public abstract class Subcommand implements Callable<Integer> {
   protected abstract ExitCode run(Context context) throws Exception;
 
   /**
-   * Does the work of the command if the store is PostgreSQL. By default, this method calls {@link #run}. A command overrides it to do additional work that only PostgreSQL needs, such as work on replication slots and roles.
+   * Does the work of the command if the store is PostgreSQL. By default, this method calls {@link
+   * #run}. A command overrides it to do additional work that only PostgreSQL needs, such as work on
+   * replication slots and roles.
    */
   protected ExitCode runOnPostgres(Context context) throws Exception {
     return run(context);
   }
 
   /**
-   * Throws a usage error if the user has given an option that works only with PostgreSQL. A command calls this method when the store is not PostgreSQL, and passes the options that it supports there. {@code --yes}, {@code --dry-run} and the options that all commands share are always allowed.
+   * Throws a usage error if the user has given an option that works only with PostgreSQL. A command
+   * calls this method when the store is not PostgreSQL, and passes the options that it supports
+   * there. {@code --yes}, {@code --dry-run} and the options that all commands share are always
+   * allowed.
    */
   protected final void allowOnStore(String... allowed) {
     for (OptionSpec option : requireNonNull(spec).commandLine().getParseResult().matchedOptions()) {

@@ -34,7 +34,10 @@ public final class TextFile {
     return decode(bytes).replaceFirst("^\uFEFF", "").replaceAll("\r\n?", "\n");
   }
 
-  /** Returns the raw bytes of a file, without decoding them. The size limit, the errors and the meaning of a hyphen as the path are the same as for {@link #read}. */
+  /**
+   * Returns the raw bytes of a file, without decoding them. The size limit, the errors and the
+   * meaning of a hyphen as the path are the same as for {@link #read}.
+   */
   public static byte[] bytes(Path file) {
     try (InputStream in = file.toString().equals("-") ? System.in : Files.newInputStream(file)) {
       byte[] bytes = in.readNBytes(MAX_BYTES + 1);

@@ -17,7 +17,10 @@ public final class Times {
   public static final String FORMS =
       "2026-03-01T09:30:00+01:00, 2026-03-01 (midnight UTC), or an age such as 2h";
 
-  /** The longest duration that an argument may specify. Subtracting a longer duration from the current time would give a timestamp that a database cannot store. */
+  /**
+   * The longest duration that an argument may specify. Subtracting a longer duration from the
+   * current time would give a timestamp that a database cannot store.
+   */
   private static final Duration LONGEST = Duration.ofDays(150_000);
 
   private Times() {}
@@ -25,7 +28,8 @@ public final class Times {
   /**
    * A time from the command line.
    *
-   * @param reading a sentence that tells the user how the argument was interpreted. A command prints it, for example with the list of changes that the user is asked to confirm
+   * @param reading a sentence that tells the user how the argument was interpreted. A command
+   *     prints it, for example with the list of changes that the user is asked to confirm
    */
   public record Time(Instant instant, String reading) {}
 
@@ -67,7 +71,10 @@ public final class Times {
                     "use whole numbers with the units d, h, m and s, such as 7d or 1h30m"));
   }
 
-  /** Formats a duration in the form that {@link #duration} parses, such as {@code 1d12h}. Fractions of a second are dropped. */
+  /**
+   * Formats a duration in the form that {@link #duration} parses, such as {@code 1d12h}. Fractions
+   * of a second are dropped.
+   */
   public static String format(Duration time) {
     String text =
         "%dd%dh%dm%ds"

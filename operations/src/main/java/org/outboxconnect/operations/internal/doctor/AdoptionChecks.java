@@ -6,7 +6,8 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
 /**
  * Checks the adopted tables. An adopted table is an application's own outbox table, with a trigger
- * that forwards each insert to a standard outbox. These checks apply the same rules that the SQL function {@code outbox_adopt} applies before it adopts a table.
+ * that forwards each insert to a standard outbox. These checks apply the same rules that the SQL
+ * function {@code outbox_adopt} applies before it adopts a table.
  */
 record AdoptionChecks(PostgresDatabase database, Report report) {
 

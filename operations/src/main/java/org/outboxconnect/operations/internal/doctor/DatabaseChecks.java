@@ -32,7 +32,9 @@ import org.outboxconnect.storeadmin.Finding;
 final class DatabaseChecks {
 
   /**
-   * Finds the slots that are not prepared for a failover although the server has a standby. The query converts the slot's row to JSON to read the column {@code failover}. A direct reference to that column would fail on PostgreSQL 16 and older, which do not have it.
+   * Finds the slots that are not prepared for a failover although the server has a standby. The
+   * query converts the slot's row to JSON to read the column {@code failover}. A direct reference
+   * to that column would fail on PostgreSQL 16 and older, which do not have it.
    */
   private static final String WITHOUT_FAILOVER =
       """
@@ -163,7 +165,8 @@ final class DatabaseChecks {
     for (Finding found : List.copyOf(findings)) {
       if (found.rule().equals(FindingKind.STANDBY_BLOCKS_COMMITS.rule()) && !report.isProduction) {
         // Without --production, report a standby that blocks commits only as advice, which does not
-        // affect the exit code. A setup that passes outboxctl doctor in an earlier release thus still gets the exit code 0.
+        // affect the exit code. A setup that passes outboxctl doctor in an earlier release thus
+        // still gets the exit code 0.
         findings.remove(found);
         report.adviseOfAlert(found);
       }
@@ -207,7 +210,8 @@ final class DatabaseChecks {
   /**
    * Reports the slots that cannot be spilled. It also reports the slots that no run of {@code
    * outboxctl spill} has checked in the last hour, which suggests that the command is not
-   * scheduled. It skips an outbox for which an error has already been reported, because a broken slot is reported by another check.
+   * scheduled. It skips an outbox for which an error has already been reported, because a broken
+   * slot is reported by another check.
    */
   private void spills(List<Outbox> outboxes) throws SQLException {
     String[] slots =
@@ -255,7 +259,10 @@ final class DatabaseChecks {
   }
 
   /**
-   * Recommends a safety copy of every event if the server can invalidate the slot. The recommendation is reported as advice, which does not affect the exit code, even with {@code --production}. A setup that passes {@code outboxctl doctor} in an earlier release thus still gets the exit code 0.
+   * Recommends a safety copy of every event if the server can invalidate the slot. The
+   * recommendation is reported as advice, which does not affect the exit code, even with {@code
+   * --production}. A setup that passes {@code outboxctl doctor} in an earlier release thus still
+   * gets the exit code 0.
    */
   private void adviseCopies(List<Outbox> outboxes) throws SQLException {
     for (Outbox outbox : outboxes) {
@@ -273,7 +280,9 @@ final class DatabaseChecks {
   }
 
   /**
-   * Reports standbys that may lack a usable copy of the outbox's slot. A slot that several outboxes share is checked only once. After a standby has been reported under the rule {@code standby-unsynced}, no further slots are checked.
+   * Reports standbys that may lack a usable copy of the outbox's slot. A slot that several outboxes
+   * share is checked only once. After a standby has been reported under the rule {@code
+   * standby-unsynced}, no further slots are checked.
    */
   private void copies(Outbox state) throws SQLException {
     if (!watchedSlots.add(state.slot()) || report.has("standby-unsynced")) {

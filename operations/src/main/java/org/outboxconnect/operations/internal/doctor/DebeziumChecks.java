@@ -37,9 +37,12 @@ final class DebeziumChecks {
   }
 
   /**
-   * Runs all checks of the connector. Its include and exclude lists must select the outboxes, its settings must agree with {@code outbox_registry}, its stored offset must not be beyond the end of the WAL, and its database role must be allowed to replicate.
+   * Runs all checks of the connector. Its include and exclude lists must select the outboxes, its
+   * settings must agree with {@code outbox_registry}, its stored offset must not be beyond the end
+   * of the WAL, and its database role must be allowed to replicate.
    *
-   * @param reported the configuration keys for which an error has already been reported, and which are not reported again
+   * @param reported the configuration keys for which an error has already been reported, and which
+   *     are not reported again
    */
   void run(Set<String> reported) throws SQLException {
     Map<String, String> literal = new HashMap<>(connector.config());
@@ -114,7 +117,10 @@ final class DebeziumChecks {
   }
 
   /**
-   * Reports an error if the connector's login role lacks the attribute REPLICATION. The login is accepted if it is a member of a role whose name contains "replication" or "superuser". Managed database services grant replication through membership in such a role, instead of through the attribute.
+   * Reports an error if the connector's login role lacks the attribute REPLICATION. The login is
+   * accepted if it is a member of a role whose name contains "replication" or "superuser". Managed
+   * database services grant replication through membership in such a role, instead of through the
+   * attribute.
    */
   private void role() throws SQLException {
     String role =

@@ -127,8 +127,9 @@ public final class DoctorCommand extends Subcommand {
   }
 
   /**
-   * Evaluates the rules with which the monitor raises alerts, and reports the problems that this command's own checks have not found. These problems are reported as advice, which does not affect the exit code. This keeps the exit code
-   * compatible with earlier releases.
+   * Evaluates the rules with which the monitor raises alerts, and reports the problems that this
+   * command's own checks have not found. These problems are reported as advice, which does not
+   * affect the exit code. This keeps the exit code compatible with earlier releases.
    */
   private void advise(Context context, Report report, List<String> tables) {
     if (tables.isEmpty()) {

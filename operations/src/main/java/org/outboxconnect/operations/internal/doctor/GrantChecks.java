@@ -11,7 +11,10 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Roles;
 import org.postgresql.util.PSQLWarning;
 
-/** Checks that the outbox's roles have the privileges that they need, and that unrelated roles have no privileges on the outbox. */
+/**
+ * Checks that the outbox's roles have the privileges that they need, and that unrelated roles have
+ * no privileges on the outbox.
+ */
 final class GrantChecks {
 
   private static final String MISSING =
@@ -59,7 +62,8 @@ final class GrantChecks {
 
   void run(List<Outbox> outboxes) throws Exception {
     if (hasRoles && roles.haveLostOwnership(database)) {
-      // The outbox's tables and functions are not owned by its owner role. Report this problem, and skip the other checks, which would mistake the outbox's own roles for unrelated roles.
+      // The outbox's tables and functions are not owned by its owner role. Report this problem, and
+      // skip the other checks, which would mistake the outbox's own roles for unrelated roles.
       report.warn(
           "grants-unrelated",
           database.url().database(),
@@ -78,7 +82,9 @@ final class GrantChecks {
               roles.name("writer"),
               state.table());
       if (!hasRoles && state.isPolled()) {
-        // This polled outbox was installed without the group roles, such as outbox_writer, so there are no grants to check. That is not an error, because an application that runs the embedded relay installs its outbox without those roles.
+        // This polled outbox was installed without the group roles, such as outbox_writer, so there
+        // are no grants to check. That is not an error, because an application that runs the
+        // embedded relay installs its outbox without those roles.
         report.unchecked(
             "Grants on " + state.table(),
             "it has no outbox roles, so only its owner can write and relay it.");
@@ -141,7 +147,10 @@ final class GrantChecks {
             // outbox_monitor, so the monitor's login needs that grant.
             continue;
           }
-          // The hint from outbox_report_grants contains a REVOKE statement, which is normally shown as the fix. If it revokes from PUBLIC, recommend outboxctl install instead. After pg_restore --no-acl, PUBLIC may execute every function, and a REVOKE that lists all those functions would be too long to show.
+          // The hint from outbox_report_grants contains a REVOKE statement, which is normally shown
+          // as the fix. If it revokes from PUBLIC, recommend outboxctl install instead. After
+          // pg_restore --no-acl, PUBLIC may execute every function, and a REVOKE that lists all
+          // those functions would be too long to show.
           String fix =
               revoke.endsWith(" FROM PUBLIC CASCADE;")
                   ? "run `outboxctl install`"

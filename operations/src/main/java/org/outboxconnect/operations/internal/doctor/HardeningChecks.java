@@ -12,7 +12,9 @@ record HardeningChecks(PostgresDatabase database, Report report) {
 
   /**
    * Builds a GRANT statement for each system view or function that the outbox's owner role or relay
-   * role may not use. The owner role needs these grants because our SQL functions run with that role's privileges. The relay role needs them because the relay queries some of the views directly.
+   * role may not use. The owner role needs these grants because our SQL functions run with that
+   * role's privileges. The relay role needs them because the relay queries some of the views
+   * directly.
    */
   private static final String MISSING_GRANTS =
       """

@@ -16,7 +16,9 @@ import org.outboxconnect.storeadmin.InboxAdmin;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
 /**
- * Checks whether the inbox's consumers have dead letters, and whether its tables are defined correctly. It also compares how long inbox rows are kept with how long the consumed topics retain their records.
+ * Checks whether the inbox's consumers have dead letters, and whether its tables are defined
+ * correctly. It also compares how long inbox rows are kept with how long the consumed topics retain
+ * their records.
  */
 final class InboxChecks {
 
@@ -58,7 +60,9 @@ final class InboxChecks {
       return;
     }
     new HardeningChecks(database, report).inboxRowSecurity(schema.get());
-    // The client library accepts only schema names that match this pattern. If the name does not match, find the inbox's tables through the search path, as the consumers of such an inbox also do.
+    // The client library accepts only schema names that match this pattern. If the name does not
+    // match, find the inbox's tables through the search path, as the consumers of such an inbox
+    // also do.
     Optional<String> named = schema.filter(name -> name.matches("[\\w-]{1,63}"));
     Backend.of(database.connection())
         .findDefect(named.map(InboxSchema::named).orElse(InboxSchema.SEARCH_PATH))

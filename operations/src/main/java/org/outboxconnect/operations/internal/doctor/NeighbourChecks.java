@@ -32,7 +32,9 @@ final class NeighbourChecks {
       "SELECT schemaname || '.' || tablename FROM pg_publication_tables WHERE pubname = ?::name ORDER BY 1";
 
   /**
-   * Tells whether a slot that uses the plugin pgoutput is inactive. An inactive slot can belong to a logical replication subscriber that keeps failing. Such a subscriber reconnects every five seconds but stays connected only for a moment, so its slot is inactive most of the time.
+   * Tells whether a slot that uses the plugin pgoutput is inactive. An inactive slot can belong to
+   * a logical replication subscriber that keeps failing. Such a subscriber reconnects every five
+   * seconds but stays connected only for a moment, so its slot is inactive most of the time.
    */
   private static final String IS_UNREAD =
       "SELECT NOT active FROM pg_replication_slots WHERE slot_name = ? AND plugin = 'pgoutput'";
@@ -93,7 +95,9 @@ final class NeighbourChecks {
   }
 
   /**
-   * Returns the prefixes of the logical decoding messages that the outboxes produce. Writers emit such messages in the mode {@code WAL_MESSAGE}. In some released presets, Debezium's {@code heartbeat.action.query} emits them too.
+   * Returns the prefixes of the logical decoding messages that the outboxes produce. Writers emit
+   * such messages in the mode {@code WAL_MESSAGE}. In some released presets, Debezium's {@code
+   * heartbeat.action.query} emits them too.
    */
   private static List<String> messagePrefixes(List<Outbox> outboxes, List<Relay> relays) {
     Stream<String> heartbeats =

@@ -11,7 +11,9 @@ import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * Checks a PostgreSQL database that lacks the table {@code outbox_registry}. Such a database can contain an outbox with a very old schema version, the one-table setup, only an inbox, or no objects of Outbox Connect at all.
+ * Checks a PostgreSQL database that lacks the table {@code outbox_registry}. Such a database can
+ * contain an outbox with a very old schema version, the one-table setup, only an inbox, or no
+ * objects of Outbox Connect at all.
  */
 record NoRegistryChecks(Context context, PostgresDatabase database, Report report) {
 
@@ -31,7 +33,9 @@ record NoRegistryChecks(Context context, PostgresDatabase database, Report repor
     if (!monitor.failure().isEmpty()) {
       report.unchecked("The one-table setup", monitor.failure());
     }
-    // If the database also has an inbox, report the findings of a one-table outbox only as advice, which does not affect the exit code. This keeps the exit code compatible with earlier releases, which overlooked the outbox in
+    // If the database also has an inbox, report the findings of a one-table outbox only as advice,
+    // which does not affect the exit code. This keeps the exit code compatible with earlier
+    // releases, which overlooked the outbox in
     // such a database and exited with 0.
     boolean isAdvice = context.store().inbox().isInstalled();
     for (Finding found : monitor.beyond(oneTable, List.of())) {
@@ -54,7 +58,9 @@ record NoRegistryChecks(Context context, PostgresDatabase database, Report repor
   }
 
   /**
-   * Returns the connector that {@code --connector} names, or all connectors if that option is not given. Returns an empty list without {@code --connect}, or if the request to Kafka Connect fails. {@code outboxctl doctor} reports such a failure later, when it checks Kafka Connect.
+   * Returns the connector that {@code --connector} names, or all connectors if that option is not
+   * given. Returns an empty list without {@code --connect}, or if the request to Kafka Connect
+   * fails. {@code outboxctl doctor} reports such a failure later, when it checks Kafka Connect.
    */
   private List<Connector> connectorsIfReachable() {
     try {

@@ -22,7 +22,11 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 record ProductionChecks(Context context, Report report) {
 
   /**
-   * Tells whether a standby is connected. A WAL archiver such as pg_receivewal also appears in pg_stat_replication, but does not count as a standby. An archiver replays no WAL, so the query recognizes it by its missing replay position. If the connected role is not a member of pg_monitor, PostgreSQL hides that position, and the query can recognize an archiver only by its application name.
+   * Tells whether a standby is connected. A WAL archiver such as pg_receivewal also appears in
+   * pg_stat_replication, but does not count as a standby. An archiver replays no WAL, so the query
+   * recognizes it by its missing replay position. If the connected role is not a member of
+   * pg_monitor, PostgreSQL hides that position, and the query can recognize an archiver only by its
+   * application name.
    */
   static final String HAS_STANDBY =
       """
@@ -154,7 +158,9 @@ record ProductionChecks(Context context, Report report) {
   }
 
   /**
-   * Warns if the Connect cluster has only one worker. Connect's REST API does not list the workers, so this method counts the members of the Kafka group that the workers form. To find that group, it looks for a member with the default client ID of the worker that runs the given connector.
+   * Warns if the Connect cluster has only one worker. Connect's REST API does not list the workers,
+   * so this method counts the members of the Kafka group that the workers form. To find that group,
+   * it looks for a member with the default client ID of the worker that runs the given connector.
    */
   void workers(Connector connector) throws ExecutionException, InterruptedException {
     String client = "connect-" + connector.status().at("/connector/worker_id").asText();

@@ -6,9 +6,11 @@ import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.server.Outbox;
 
 /**
- * Reports the findings about a connector's settings whose fix would change the format of its Kafka records. If the connector relays an adopted table, these findings are reported only as advice, which does not affect the exit code. The reason is that the existing consumers of that table depend on the current format. An
- * adopted table is an application's own outbox table whose inserts a trigger forwards to a standard
- * outbox.
+ * Reports the findings about a connector's settings whose fix would change the format of its Kafka
+ * records. If the connector relays an adopted table, these findings are reported only as advice,
+ * which does not affect the exit code. The reason is that the existing consumers of that table
+ * depend on the current format. An adopted table is an application's own outbox table whose inserts
+ * a trigger forwards to a standard outbox.
  */
 record RecordFormat(Context context, Report report, Relay relay) {
 
@@ -23,7 +25,10 @@ record RecordFormat(Context context, Report report, Relay relay) {
     return switch (finding.rule()) {
       case "payload-expansion", "payload-quoted", "key-converter", "headers-quoted" -> true;
       case "converter-of-worker" -> true;
-      // This class handles a finding about value.converter, unless the converter is StringConverter or OutboxConverter. Those two converters cause a finding only if they turn a structured value into Struct{…} text. That is always a mistake, so such a finding must not be reduced to advice.
+      // This class handles a finding about value.converter, unless the converter is StringConverter
+      // or OutboxConverter. Those two converters cause a finding only if they turn a structured
+      // value into Struct{…} text. That is always a mistake, so such a finding must not be reduced
+      // to advice.
       case "value-converter" ->
           !relay
               .connector()

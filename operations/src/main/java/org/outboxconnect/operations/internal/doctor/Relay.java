@@ -8,7 +8,8 @@ import org.outboxconnect.operations.internal.server.Outbox;
 /**
  * A connector that relays outboxes.
  *
- * @param outboxes the outboxes that the connector reads; empty if {@code outboxctl doctor} has not read the database, for example because no {@code --url} was given
+ * @param outboxes the outboxes that the connector reads; empty if {@code outboxctl doctor} has not
+ *     read the database, for example because no {@code --url} was given
  */
 record Relay(Connector connector, List<Outbox> outboxes) {
 

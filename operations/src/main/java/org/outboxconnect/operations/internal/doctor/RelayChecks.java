@@ -74,7 +74,10 @@ final class RelayChecks {
   private List<Connector> connectorsOf(Outbox state, List<Connector> candidates)
       throws SQLException {
 
-    // Treat a CDC connector as a relay of this outbox only if the outbox needs a slot, or if its table is in the publication that is registered for it. It is not enough that the connector's slot name matches. The registry has a slot name for every outbox, even for an outbox that uses no slot, and the connector of another outbox may use a slot of that name.
+    // Treat a CDC connector as a relay of this outbox only if the outbox needs a slot, or if its
+    // table is in the publication that is registered for it. It is not enough that the connector's
+    // slot name matches. The registry has a slot name for every outbox, even for an outbox that
+    // uses no slot, and the connector of another outbox may use a slot of that name.
     List<Connector> found =
         Connector.relaying(state, context.database().url(), candidates).stream()
             .filter(
@@ -193,7 +196,9 @@ final class RelayChecks {
         context.connect().validate(connector.config()).entrySet()) {
       String key = errors.getKey();
       for (String message : errors.getValue()) {
-        // Report each validation error, unless its key already has an error or the message says that the slot is active. Some versions of Debezium return that message even if the slot is active only because this connector is reading it.
+        // Report each validation error, unless its key already has an error or the message says
+        // that the slot is active. Some versions of Debezium return that message even if the slot
+        // is active only because this connector is reading it.
         if (!reported.contains(key) && !message.contains("already exists and is active")) {
           Hinted error = Hinted.parse(message).orHint("correct " + key);
           report.error(

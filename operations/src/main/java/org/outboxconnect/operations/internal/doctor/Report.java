@@ -66,7 +66,8 @@ final class Report {
           List.of(FindingKind.EVENTS_PARKED.rule()));
 
   /**
-   * Whether {@code --production} is given. With that option, the setup must also follow the recommendations for production, in addition to working.
+   * Whether {@code --production} is given. With that option, the setup must also follow the
+   * recommendations for production, in addition to working.
    */
   final boolean isProduction;
 
@@ -148,7 +149,9 @@ final class Report {
   }
 
   /**
-   * Returns the findings collected so far, except those whose rule is in {@code ignored}. A finding with the rule {@link #EVENTS_PARKED} is returned under the name that this rule has on PostgreSQL.
+   * Returns the findings collected so far, except those whose rule is in {@code ignored}. A finding
+   * with the rule {@link #EVENTS_PARKED} is returned under the name that this rule has on
+   * PostgreSQL.
    */
   List<org.outboxconnect.storeadmin.Finding> found(Set<String> ignored) {
     return findings.stream()
@@ -190,8 +193,9 @@ final class Report {
   }
 
   /**
-   * Runs the check of one server if the user has given its address. Without the address, the report lists the server as not checked, and tells the user to add the command-line option {@code option}. Returns whether the check ran without an
-   * exception.
+   * Runs the check of one server if the user has given its address. Without the address, the report
+   * lists the server as not checked, and tells the user to add the command-line option {@code
+   * option}. Returns whether the check ran without an exception.
    */
   boolean server(String name, boolean given, String option, Check check) {
     if (!given) {
@@ -201,7 +205,8 @@ final class Report {
   }
 
   /**
-   * Runs a check that needs more database privileges than the outbox's monitor role has. If PostgreSQL denies permission, the report lists {@code what} as not checked.
+   * Runs a check that needs more database privileges than the outbox's monitor role has. If
+   * PostgreSQL denies permission, the report lists {@code what} as not checked.
    */
   void ifPermitted(String what, Check check) throws Exception {
     try {
@@ -215,7 +220,10 @@ final class Report {
     }
   }
 
-  /** Runs a check, and returns whether it ran without an exception. An exception is recorded and sets the exit code, but the remaining checks still run. Only a usage error is rethrown. */
+  /**
+   * Runs a check, and returns whether it ran without an exception. An exception is recorded and
+   * sets the exit code, but the remaining checks still run. Only a usage error is rethrown.
+   */
   boolean attempt(String what, Check check) {
     try {
       check.run();
@@ -270,7 +278,8 @@ final class Report {
   }
 
   /**
-   * Prints the summary, followed by the checks that ended with an exception. Those checks come last, so that the user does not mistake an incomplete report for a report without problems.
+   * Prints the summary, followed by the checks that ended with an exception. Those checks come
+   * last, so that the user does not mistake an incomplete report for a report without problems.
    */
   private void conclude(int count) {
     if (count > 0) {

@@ -14,7 +14,9 @@ import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Output;
 
 /**
- * Lists the rules of {@code outboxctl doctor}, which are in the resource {@code rules.txt}. This class also validates the rule names that the user passes to {@code --ignore}. That option also accepts the names of the rules of {@code outboxctl config check}.
+ * Lists the rules of {@code outboxctl doctor}, which are in the resource {@code rules.txt}. This
+ * class also validates the rule names that the user passes to {@code --ignore}. That option also
+ * accepts the names of the rules of {@code outboxctl config check}.
  */
 final class RuleList {
 
@@ -32,7 +34,9 @@ final class RuleList {
   }
 
   /**
-   * Warns about each name in {@code --ignore} that is not a rule. An unknown name is not an error, because released versions of {@code outboxctl} accept any name, and scripts that pass such a name must keep working.
+   * Warns about each name in {@code --ignore} that is not a rule. An unknown name is not an error,
+   * because released versions of {@code outboxctl} accept any name, and scripts that pass such a
+   * name must keep working.
    */
   static void warnOfUnknown(Set<String> ignored, Output output) throws IOException {
     Set<String> unknown = new TreeSet<>(ignored);

@@ -5,12 +5,17 @@ import java.util.List;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
 /**
- * Checks how the tables of Outbox Connect use disk space. It reports tables that grew during a backlog of events, and whose empty space vacuum does not return to the operating system. It also reports indexes that are invalid because their rebuild has failed.
+ * Checks how the tables of Outbox Connect use disk space. It reports tables that grew during a
+ * backlog of events, and whose empty space vacuum does not return to the operating system. It also
+ * reports indexes that are invalid because their rebuild has failed.
  */
 record SpaceChecks(PostgresDatabase database, Report report) {
 
   /**
-   * Finds those of our tables that are mostly empty. The query looks at each table and TOAST table that has {@code vacuum_truncate} turned off and is larger than 32 MB. It reports the table if vacuum has counted at most one row for every ten pages. With so few rows, at least nine tenths of the pages are empty.
+   * Finds those of our tables that are mostly empty. The query looks at each table and TOAST table
+   * that has {@code vacuum_truncate} turned off and is larger than 32 MB. It reports the table if
+   * vacuum has counted at most one row for every ten pages. With so few rows, at least nine tenths
+   * of the pages are empty.
    */
   private static final String MOSTLY_EMPTY =
       """

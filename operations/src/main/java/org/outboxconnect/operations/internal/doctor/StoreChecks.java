@@ -15,8 +15,9 @@ final class StoreChecks {
   private StoreChecks() {}
 
   /**
-   * Runs the checks, and passes each finding to {@code findings} before the next check starts. If a check throws, the caller therefore
-   * still has the earlier findings, which often show why that check has failed.
+   * Runs the checks, and passes each finding to {@code findings} before the next check starts. If a
+   * check throws, the caller therefore still has the earlier findings, which often show why that
+   * check has failed.
    */
   static void run(StoreAdmin store, Consumer<Finding> findings) {
     store.check().forEach(findings);
@@ -37,7 +38,8 @@ final class StoreChecks {
 
   /**
    * Recommends an upgrade for each outdated schema. This is only advice, and does not affect the
-   * exit code, because events are still delivered with an earlier schema version. Every upgrade runs with the earlier schema version for a while, so delivery has to work with that version.
+   * exit code, because events are still delivered with an earlier schema version. Every upgrade
+   * runs with the earlier schema version for a while, so delivery has to work with that version.
    */
   static void versions(StoreAdmin store, Report report) {
     if (report.has(OUTDATED) || report.has("tables-missing")) {

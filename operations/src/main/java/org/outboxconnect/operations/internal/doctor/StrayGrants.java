@@ -6,12 +6,20 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Roles;
 
 /**
- * Finds roles that were probably granted the wrong outbox role. There are two kinds of outbox role. A shared role, such as {@code outbox_writer}, exists once for the whole server. An installation's own roles have a suffix, as in {@code outbox_writer_shop}. This check reports a member of a shared role if the member seems to need the outbox of one database, but the shared role gives it access to the outbox of another database instead.
+ * Finds roles that were probably granted the wrong outbox role. There are two kinds of outbox role.
+ * A shared role, such as {@code outbox_writer}, exists once for the whole server. An installation's
+ * own roles have a suffix, as in {@code outbox_writer_shop}. This check reports a member of a
+ * shared role if the member seems to need the outbox of one database, but the shared role gives it
+ * access to the outbox of another database instead.
  */
 record StrayGrants(PostgresDatabase database, Report report, Roles roles) {
 
   /**
-   * Finds the members of a shared role that seem to need a different outbox than the one to which that role gives access. A role membership applies to the whole server, so it does not show which database the member uses. The query infers that database from the member's objects, privileges and sessions. It ignores the CONNECT privilege, because that privilege is often granted to every login role.
+   * Finds the members of a shared role that seem to need a different outbox than the one to which
+   * that role gives access. A role membership applies to the whole server, so it does not show
+   * which database the member uses. The query infers that database from the member's objects,
+   * privileges and sessions. It ignores the CONNECT privilege, because that privilege is often
+   * granted to every login role.
    */
   private static final String STRAY =
       """

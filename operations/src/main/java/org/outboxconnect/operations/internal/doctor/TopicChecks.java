@@ -37,7 +37,9 @@ final class TopicChecks {
       Long.parseLong(String.valueOf(new OutboxGuard<>().config().defaultValues().get(LIMIT)));
 
   /**
-   * The number of bytes that Kafka's record batch adds to an event. The relay does not count these bytes when it checks an event's size. A topic's {@code max.message.bytes} must therefore exceed the relay's {@code payload.max.bytes} by at least this much.
+   * The number of bytes that Kafka's record batch adds to an event. The relay does not count these
+   * bytes when it checks an event's size. A topic's {@code max.message.bytes} must therefore exceed
+   * the relay's {@code payload.max.bytes} by at least this much.
    */
   private static final long OVERHEAD = 4_096;
 
@@ -126,7 +128,10 @@ final class TopicChecks {
   }
 
   /**
-   * Returns the relay's event topics. They include the topics that the relay has written to, according to Kafka Connect. They also include the topic of each aggregate type that appears in the relay's settings or in a sample of its outboxes' rows. If a topic that the relay has written to is missing from Kafka, this method reports an error.
+   * Returns the relay's event topics. They include the topics that the relay has written to,
+   * according to Kafka Connect. They also include the topic of each aggregate type that appears in
+   * the relay's settings or in a sample of its outboxes' rows. If a topic that the relay has
+   * written to is missing from Kafka, this method reports an error.
    */
   private Set<String> topicsOf(Relay relay, Set<String> existing) throws Exception {
     Connector connector = relay.connector();
@@ -180,7 +185,9 @@ final class TopicChecks {
   }
 
   /**
-   * Whether a name is the topic or the aggregate type of the test event, which {@code outboxctl install} writes to verify delivery. That event goes to a small topic of its own, which the user may delete at any time.
+   * Whether a name is the topic or the aggregate type of the test event, which {@code outboxctl
+   * install} writes to verify delivery. That event goes to a small topic of its own, which the user
+   * may delete at any time.
    */
   private static boolean isTestTopic(String name) {
     return name.contains(TopicNaming.TEST_TYPE);
@@ -232,8 +239,12 @@ final class TopicChecks {
   }
 
   /**
-   * Checks the size limit of a topic that is listed in the connector setting {@code explicit.topics}. That setting lists the topics that an application may name itself when it writes an event. Unlike {@link
-   * #checkDerived}, this check only warns, and accepts any cleanup policy. The reason is that the application has chosen the topic's settings. Its records already complied with those settings when it sent them with its own producer instead of through the outbox.
+   * Checks the size limit of a topic that is listed in the connector setting {@code
+   * explicit.topics}. That setting lists the topics that an application may name itself when it
+   * writes an event. Unlike {@link #checkDerived}, this check only warns, and accepts any cleanup
+   * policy. The reason is that the application has chosen the topic's settings. Its records already
+   * complied with those settings when it sent them with its own producer instead of through the
+   * outbox.
    */
   private void checkListed(Relay relay, Topic topic, long largest) {
     if (topic.number("max.message.bytes") < largest + OVERHEAD) {

@@ -15,7 +15,10 @@ import org.outboxconnect.operations.internal.server.Sql;
 import picocli.CommandLine.Option;
 
 /**
- * Holds the {@code --adopt} options of {@code outboxctl install}, and turns them into a call of the SQL procedure {@code outbox_adopt}. That procedure adopts an application's own outbox table: it adds a trigger that forwards each insert to an outbox of Outbox Connect. The relay that has published the application's table so far is called the previous relay.
+ * Holds the {@code --adopt} options of {@code outboxctl install}, and turns them into a call of the
+ * SQL procedure {@code outbox_adopt}. That procedure adopts an application's own outbox table: it
+ * adds a trigger that forwards each insert to an outbox of Outbox Connect. The relay that has
+ * published the application's table so far is called the previous relay.
  */
 final class Adoption {
 
@@ -37,7 +40,8 @@ final class Adoption {
           "timeout");
 
   /**
-   * Tells {@code outbox_adopt} that its caller is outboxctl. If the procedure refuses the adoption, the hint of its error then names command-line options instead of SQL arguments.
+   * Tells {@code outbox_adopt} that its caller is outboxctl. If the procedure refuses the adoption,
+   * the hint of its error then names command-line options instead of SQL arguments.
    */
   private static final String IDENTIFY = "SET outbox.caller = 'outboxctl'";
 
@@ -58,7 +62,9 @@ final class Adoption {
   private Map<String, String> arguments = new LinkedHashMap<>();
 
   /**
-   * Checks the options, and adds the schema to the table's name. Call this method before the command changes the connection's search path, because an unqualified table name must be resolved with the user's original search path.
+   * Checks the options, and adds the schema to the table's name. Call this method before the
+   * command changes the connection's search path, because an unqualified table name must be
+   * resolved with the user's original search path.
    */
   void resolve(PostgresDatabase database) throws SQLException {
     if (!ARGUMENTS.containsAll(arguments.keySet()) || (table == null && !arguments.isEmpty())) {
@@ -83,13 +89,18 @@ final class Adoption {
     return table != null;
   }
 
-  /** Whether the user has named the previous relay's slot with {@code --adopt-arg slot_name}. The events that the previous relay has not delivered are then in that slot. */
+  /**
+   * Whether the user has named the previous relay's slot with {@code --adopt-arg slot_name}. The
+   * events that the previous relay has not delivered are then in that slot.
+   */
   boolean hasSlot() {
     return arguments.containsKey("slot_name");
   }
 
   /**
-   * Returns a copy of {@code outbox} in which the slot and the publication are those of the previous relay. This is used for an outbox that has no slot yet, because such an outbox takes over the previous relay's slot and publication.
+   * Returns a copy of {@code outbox} in which the slot and the publication are those of the
+   * previous relay. This is used for an outbox that has no slot yet, because such an outbox takes
+   * over the previous relay's slot and publication.
    */
   Outbox slotNames(PostgresDatabase database, Outbox outbox) throws SQLException {
     String slot = requireNonNull(arguments.get("slot_name"));
@@ -118,7 +129,8 @@ final class Adoption {
    * Tries the adoption as a dry run, in a transaction that is rolled back. The database either
    * refuses the adoption, or describes it in notices and warnings, which are added to the plan.
    *
-   * @param preparation the SQL statements of the plan's earlier steps that the adoption depends on. They run first, in the same transaction.
+   * @param preparation the SQL statements of the plan's earlier steps that the adoption depends on.
+   *     They run first, in the same transaction.
    */
   void rehearse(Plan plan, String outbox, List<String> preparation) throws SQLException {
     PostgresDatabase database = plan.context().database();
@@ -159,7 +171,9 @@ final class Adoption {
   }
 
   /**
-   * Returns the SQL type to which an argument is cast. Without the cast, the argument would be an untyped literal, and PostgreSQL could choose an overload of {@code outbox_adopt} that another role has created.
+   * Returns the SQL type to which an argument is cast. Without the cast, the argument would be an
+   * untyped literal, and PostgreSQL could choose an overload of {@code outbox_adopt} that another
+   * role has created.
    */
   private static String typeOf(String parameter) {
     return switch (parameter) {

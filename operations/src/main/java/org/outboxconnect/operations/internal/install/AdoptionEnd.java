@@ -12,7 +12,10 @@ import org.outboxconnect.operations.internal.server.Sql;
 import picocli.CommandLine.Option;
 
 /**
- * Holds the options {@code --adopt} and {@code --mark} of {@code outboxctl uninstall}, and turns them into a call of the SQL function {@code outbox_end_adoption}. That function undoes an {@link Adoption}, so that the inserts into an application's own outbox table stop being forwarded to an outbox of Outbox Connect.
+ * Holds the options {@code --adopt} and {@code --mark} of {@code outboxctl uninstall}, and turns
+ * them into a call of the SQL function {@code outbox_end_adoption}. That function undoes an {@link
+ * Adoption}, so that the inserts into an application's own outbox table stop being forwarded to an
+ * outbox of Outbox Connect.
  */
 final class AdoptionEnd {
 
@@ -32,7 +35,9 @@ final class AdoptionEnd {
   private @Nullable String mark;
 
   /**
-   * Checks the options, and adds the schema to the table's name. Call this method before the command changes the connection's search path, because an unqualified table name must be resolved with the user's original search path.
+   * Checks the options, and adds the schema to the table's name. Call this method before the
+   * command changes the connection's search path, because an unqualified table name must be
+   * resolved with the user's original search path.
    */
   void resolve(PostgresDatabase database, boolean hasOtherOptions) throws SQLException {
     if (table == null && mark != null) {

@@ -15,9 +15,11 @@ import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.operations.internal.server.Tables;
 
 /**
- * Keeps the {@code pg_dump} backups of a database working after {@code install} has added our tables. A role that runs {@code pg_dump} must be able to read those tables, but read access also reveals the events' payloads. {@code install} therefore grants read
- * access only to the database's owner, and only if that role writes all the events. For other roles
- * it prints the GRANT statement instead of running it.
+ * Keeps the {@code pg_dump} backups of a database working after {@code install} has added our
+ * tables. A role that runs {@code pg_dump} must be able to read those tables, but read access also
+ * reveals the events' payloads. {@code install} therefore grants read access only to the database's
+ * owner, and only if that role writes all the events. For other roles it prints the GRANT statement
+ * instead of running it.
  */
 final class Backups {
 
@@ -25,7 +27,8 @@ final class Backups {
       "SELECT pg_get_userbyid(datdba) FROM pg_database WHERE datname = current_database()";
 
   /**
-   * Tells whether a role has the privileges of the role that runs {@code install}. Such a role needs no grant, because those privileges already let it read the new tables.
+   * Tells whether a role has the privileges of the role that runs {@code install}. Such a role
+   * needs no grant, because those privileges already let it read the new tables.
    */
   private static final String IS_INSTALLER =
       "SELECT pg_has_role(?::regrole, current_user, 'USAGE')";
@@ -37,7 +40,9 @@ final class Backups {
   private final Set<String> warnings = new HashSet<>();
 
   /**
-   * Reads which roles can dump the database before the installation changes it. If such a role cannot read the tables that an earlier {@code install} has created, its dumps already fail, and the constructor prints a warning.
+   * Reads which roles can dump the database before the installation changes it. If such a role
+   * cannot read the tables that an earlier {@code install} has created, its dumps already fail, and
+   * the constructor prints a warning.
    */
   Backups(Plan plan) throws SQLException {
     this.plan = plan;
@@ -62,13 +67,18 @@ final class Backups {
    */
   void planOutbox(Migrations outbox, Roles roles, Set<String> writers) throws SQLException {
     boolean isNew = outbox.installed() == 0;
-    // An installation has its own roles, such as outbox_writer_shop. The first installation on a server also grants them to the server-wide roles (Roles.SHARED), such as outbox_writer. Any existing members of the server-wide roles then become writers of the new outbox. For a first installation, therefore, look for writers among those members too.
+    // An installation has its own roles, such as outbox_writer_shop. The first installation on a
+    // server also grants them to the server-wide roles (Roles.SHARED), such as outbox_writer. Any
+    // existing members of the server-wide roles then become writers of the new outbox. For a first
+    // installation, therefore, look for writers among those members too.
     List<Roles> groups =
         isNew && Roles.isFirst(database) ? List.of(roles, Roles.SHARED) : List.of(roles);
     boolean hasOtherWriters =
         !Set.of(owner).containsAll(writers) || OwnersGrant.hasOtherWriters(database, groups);
     if (isNew) {
-      // The database's owner may already be a member of the writer role, even though the outbox is new. Roles and their memberships remain when the schema of an earlier installation is dropped.
+      // The database's owner may already be a member of the writer role, even though the outbox is
+      // new. Roles and their memberships remain when the schema of an earlier installation is
+      // dropped.
       boolean writes =
           writers.contains(owner) || database.holds(Login.HAS_ROLE, owner, roles.name("writer"));
       plan(outbox, writes && !hasOtherWriters, OwnersGrant.grantOutbox());

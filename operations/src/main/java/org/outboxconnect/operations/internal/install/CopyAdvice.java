@@ -9,7 +9,8 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
  * Explains why an outbox should store a safety copy of every event, and what that costs.
  *
  * @param limits the settings by which the server can invalidate a slot, with their values
- * @param otherSlots the logical slots that do not belong to the outbox. They too would retain the additional WAL that writing the safety copies produces.
+ * @param otherSlots the logical slots that do not belong to the outbox. They too would retain the
+ *     additional WAL that writing the safety copies produces.
  */
 public record CopyAdvice(String limits, List<String> otherSlots) {
 
@@ -43,7 +44,9 @@ public record CopyAdvice(String limits, List<String> otherSlots) {
   }
 
   /**
-   * Returns the message for an outbox that does not store a safety copy of every event. The message explains the risk of losing events and the cost of the copies, and names the command that enables them.
+   * Returns the message for an outbox that does not store a safety copy of every event. The message
+   * explains the risk of losing events and the cost of the copies, and names the command that
+   * enables them.
    */
   public String recommendation(String table) {
     return "PostgreSQL can invalidate the slot of %s, because %s. Recovery then restores only the transient events that have a safety copy. Copying every event doubles an event's WAL%s. [Hint: if the server has room for that WAL, run install for this outbox with --copy-after 0s (docs/operations/slot-recovery.md#safety-copies)]"

@@ -78,11 +78,16 @@ final class CopySetup {
   }
 
   /**
-   * Plans safety copies of every event for a new outbox whose slot the server can invalidate. If the server has other logical slots, this method only prints a recommendation and plans no step, because those slots would also retain the additional WAL that the copies produce.
+   * Plans safety copies of every event for a new outbox whose slot the server can invalidate. If
+   * the server has other logical slots, this method only prints a recommendation and plans no step,
+   * because those slots would also retain the additional WAL that the copies produce.
    */
   void planNewOutbox(Adoption adoption) throws SQLException {
     String table = target.planned().table();
-    // CopyAdvice.of leaves this outbox's own slots out of its list of other slots. An existing slot counts as this outbox's own only if --adopt takes it over from the relay that has published the adopted table so far. In any other case, an existing slot with the planned name is shared with another outbox.
+    // CopyAdvice.of leaves this outbox's own slots out of its list of other slots. An existing slot
+    // counts as this outbox's own only if --adopt takes it over from the relay that has published
+    // the adopted table so far. In any other case, an existing slot with the planned name is shared
+    // with another outbox.
     CopyAdvice advice =
         CopyAdvice.of(database, table, adoption.hasSlot() ? target.planned().slots() : List.of());
     if (advice == null || mayHaveCopySetting(table)) {
@@ -94,7 +99,8 @@ final class CopySetup {
               .formatted(table, advice.limits()),
           setCopyAfter("0s"));
     } else {
-      // Print the warning directly instead of adding it to the plan, because --print-sql does not show the plan's warnings.
+      // Print the warning directly instead of adding it to the plan, because --print-sql does not
+      // show the plan's warnings.
       context.output().warning(advice.recommendation(table));
     }
   }

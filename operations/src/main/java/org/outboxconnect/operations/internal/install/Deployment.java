@@ -78,7 +78,9 @@ final class Deployment {
   /**
    * Selects the connectors that count as this outbox's existing relay. A connector is unconfirmed
    * if its settings fit this outbox but could also refer to another database; see {@link Readers}.
-   * An unconfirmed connector counts only if the database shows an active reader: an active slot of this outbox, or a connected polling relay. {@code install} never changes an unconfirmed connector.
+   * An unconfirmed connector counts only if the database shows an active reader: an active slot of
+   * this outbox, or a connected polling relay. {@code install} never changes an unconfirmed
+   * connector.
    */
   private void selectExisting() throws SQLException {
     boolean isPolling = target.relay() == Relay.POLLING;
@@ -162,7 +164,10 @@ final class Deployment {
     return render().stream().anyMatch(wanted -> existing(wanted).isEmpty());
   }
 
-  /** Whether all of the outbox's connectors, both existing and new, can publish binary payloads and tombstones. */
+  /**
+   * Whether all of the outbox's connectors, both existing and new, can publish binary payloads and
+   * tombstones.
+   */
   boolean carriesBytes() {
     return render().stream()
         .map(wanted -> existing(wanted).map(Connector::model).orElse(wanted.model()))
@@ -170,7 +175,8 @@ final class Deployment {
   }
 
   /**
-   * Plans the login role with which the connectors connect to the database. If a connector is created for an additional shard, it uses the same login role as the existing connectors.
+   * Plans the login role with which the connectors connect to the database. If a connector is
+   * created for an additional shard, it uses the same login role as the existing connectors.
    */
   void planLogin(Login login) throws SQLException {
     changes.putAll(options.databaseSettings());
@@ -265,7 +271,11 @@ final class Deployment {
           "Connector %s stays on Debezium's class, because the worker has the previous plugin."
               .formatted(connector));
     } else {
-      // Move the connector from Debezium's PostgresConnector to OutboxCdcSource. Remove the table filters, Debezium's guardrail.* settings and the heartbeat query, because OutboxCdcSource does not need them. It would ignore these settings, with one exception: it rejects a table filter that excludes an outbox. A filter that was kept could exclude an outbox that is added later.
+      // Move the connector from Debezium's PostgresConnector to OutboxCdcSource. Remove the table
+      // filters, Debezium's guardrail.* settings and the heartbeat query, because OutboxCdcSource
+      // does not need them. It would ignore these settings, with one exception: it rejects a table
+      // filter that excludes an outbox. A filter that was kept could exclude an outbox that is
+      // added later.
       result
           .config()
           .keySet()

@@ -44,7 +44,8 @@ record History(String table, boolean isFlyway) {
       """;
 
   /**
-   * Finds the history tables that record an installation's migrations. If the database has several installations, only a history table in this installation's schema counts.
+   * Finds the history tables that record an installation's migrations. If the database has several
+   * installations, only a history table in this installation's schema counts.
    */
   static List<History> of(PostgresDatabase database, Migrations migrations) throws SQLException {
     boolean isOnly =
@@ -64,8 +65,10 @@ record History(String table, boolean isFlyway) {
   }
 
   /**
-   * Returns an INSERT statement for each migration that the history table lacks, keyed by the migration's version. If the user has recorded our migrations under Flyway versions or Liquibase IDs of their own, the versions or IDs for the missing entries are unknown. In that case,
-   * this method refuses the command if any migration still has to be applied.
+   * Returns an INSERT statement for each migration that the history table lacks, keyed by the
+   * migration's version. If the user has recorded our migrations under Flyway versions or Liquibase
+   * IDs of their own, the versions or IDs for the missing entries are unknown. In that case, this
+   * method refuses the command if any migration still has to be applied.
    */
   NavigableMap<Integer, String> missingEntries(PostgresDatabase database, Migrations migrations)
       throws SQLException {
@@ -86,7 +89,9 @@ record History(String table, boolean isFlyway) {
   }
 
   /**
-   * Deletes the entries of our migrations from the history table. It deletes nothing if the user has recorded our migrations under versions or IDs of their own. It also deletes nothing from a Flyway history table that contains the application's migrations too.
+   * Deletes the entries of our migrations from the history table. It deletes nothing if the user
+   * has recorded our migrations under versions or IDs of their own. It also deletes nothing from a
+   * Flyway history table that contains the application's migrations too.
    */
   void forget(PostgresDatabase database, Migrations migrations) throws SQLException {
     if (isDocumented(database, migrations)) {
@@ -121,7 +126,9 @@ record History(String table, boolean isFlyway) {
   }
 
   /**
-   * Returns the SQL condition that selects the entry of one migration. For Flyway, the condition compares the checksum instead of the file name. One of the user's own migrations can have the same file name as ours, but not the same checksum.
+   * Returns the SQL condition that selects the entry of one migration. For Flyway, the condition
+   * compares the checksum instead of the file name. One of the user's own migrations can have the
+   * same file name as ours, but not the same checksum.
    */
   private String condition(Migrations migrations, int version) {
     SchemaScripts.Script script = migrations.part().scripts().get(version - 1);

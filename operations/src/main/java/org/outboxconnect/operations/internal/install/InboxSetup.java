@@ -12,7 +12,10 @@ import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.SchemaScripts;
 import picocli.CommandLine.Option;
 
-/** Holds the inbox options of {@code outboxctl install}, and plans the steps that install the inbox on PostgreSQL. */
+/**
+ * Holds the inbox options of {@code outboxctl install}, and plans the steps that install the inbox
+ * on PostgreSQL.
+ */
 final class InboxSetup {
   @Option(
       names = "--inbox",
@@ -71,7 +74,11 @@ final class InboxSetup {
     return isTaken ? Optional.empty() : home;
   }
 
-  /** Plans the inbox's migrations, and the grants to each role in {@code --consumer}. If such a role is also named in {@code --housekeeper}, it also gets the privileges to prune the inbox, which means deleting old entries. */
+  /**
+   * Plans the inbox's migrations, and the grants to each role in {@code --consumer}. If such a role
+   * is also named in {@code --housekeeper}, it also gets the privileges to prune the inbox, which
+   * means deleting old entries.
+   */
   void plan(Plan plan, Migrations migrations, List<String> housekeepers) throws SQLException {
     migrations.plan(plan);
     for (String role : consumers) {
@@ -95,7 +102,9 @@ final class InboxSetup {
   }
 
   /**
-   * Returns the statement that grants USAGE on the schema, or an empty string if the role already has that privilege. An unnecessary grant is avoided because it would stay on the user's schema after the inbox is removed.
+   * Returns the statement that grants USAGE on the schema, or an empty string if the role already
+   * has that privilege. An unnecessary grant is avoided because it would stay on the user's schema
+   * after the inbox is removed.
    */
   private static String usage(Plan plan, String schema, String role) throws SQLException {
     return plan.context()

@@ -156,7 +156,9 @@ public final class InstallCommand extends Subcommand {
   }
 
   /**
-   * Tells the user which installation was chosen, if the database has several. The command warns instead of failing, because a script that runs {@code install} must keep working after another service has installed its own outbox in the same database.
+   * Tells the user which installation was chosen, if the database has several. The command warns
+   * instead of failing, because a script that runs {@code install} must keep working after another
+   * service has installed its own outbox in the same database.
    */
   private static void warnOfOtherInstallations(Plan plan, Migrations chosen) throws SQLException {
     List<String> homes = Migrations.homes(plan.context().database(), SchemaScripts.OUTBOX);
@@ -168,7 +170,11 @@ public final class InstallCommand extends Subcommand {
   }
 
   /**
-   * The repairs that an existing installation may need before {@code install} plans its other steps. They run in this order, and each repair can be planned only after the previous repair has been applied. {@code OWNERS} gives the tables and functions the same owner again. {@code RESTORE} registers the outboxes again after all tables were truncated. {@code DETACH} gives a copied database a slot name of its own. {@link Registration} plans all three.
+   * The repairs that an existing installation may need before {@code install} plans its other
+   * steps. They run in this order, and each repair can be planned only after the previous repair
+   * has been applied. {@code OWNERS} gives the tables and functions the same owner again. {@code
+   * RESTORE} registers the outboxes again after all tables were truncated. {@code DETACH} gives a
+   * copied database a slot name of its own. {@link Registration} plans all three.
    */
   private enum Correction {
     OWNERS,
@@ -247,7 +253,8 @@ public final class InstallCommand extends Subcommand {
 
   /**
    * Plans the outbox, its roles and its relay. Returns false if the outbox must first be repaired
-   * with {@code outboxctl recover}. In that case, the plan ends after the schema upgrade. The upgrade is still planned because {@code recover} needs the upgraded schema.
+   * with {@code outboxctl recover}. In that case, the plan ends after the schema upgrade. The
+   * upgrade is still planned because {@code recover} needs the upgraded schema.
    */
   private boolean planOutbox(Plan plan, OutboxSetup setup, Backups backups, Control control)
       throws SQLException {
@@ -322,7 +329,9 @@ public final class InstallCommand extends Subcommand {
       options.explicitTopics.topics().ifPresent(setup::planTopics);
     }
     if (adoption.isRequested()) {
-      // The adoption forwards the inserts of the user's own table to this outbox. Plan it before the step that creates the slot. If the database refuses the adoption, the command then stops without leaving behind an unused slot that retains WAL.
+      // The adoption forwards the inserts of the user's own table to this outbox. Plan it before
+      // the step that creates the slot. If the database refuses the adoption, the command then
+      // stops without leaving behind an unused slot that retains WAL.
       setup.planAdoption(adoption, printSql);
     }
     setup.planSlots(adoption);
@@ -399,7 +408,9 @@ public final class InstallCommand extends Subcommand {
   }
 
   /**
-   * Whether a connector with this command's options could publish binary payloads and tombstones. The method checks the configuration that {@code outboxctl config render} would print for those options.
+   * Whether a connector with this command's options could publish binary payloads and tombstones.
+   * The method checks the configuration that {@code outboxctl config render} would print for those
+   * options.
    */
   private boolean wouldCarryBytes(Target target) {
     return render(target, Map.of()).stream().allMatch(each -> each.model().carriesBytes());
@@ -411,7 +422,13 @@ public final class InstallCommand extends Subcommand {
   }
 
   /**
-   * Whether a PostgreSQL event trigger could refuse the DDL that regenerates the write functions. A relay runs that DDL when it registers at its first start. If the result is true, {@code install} generates the write functions for that relay in advance. If {@code knowsRelay} is false, {@code install} does not create the connector, and the user may deploy a different kind of relay than expected. The functions generated in advance could then be the wrong ones. In that case, therefore, only an event trigger that can raise an error counts, and a trigger that merely audits DDL does not.
+   * Whether a PostgreSQL event trigger could refuse the DDL that regenerates the write functions. A
+   * relay runs that DDL when it registers at its first start. If the result is true, {@code
+   * install} generates the write functions for that relay in advance. If {@code knowsRelay} is
+   * false, {@code install} does not create the connector, and the user may deploy a different kind
+   * of relay than expected. The functions generated in advance could then be the wrong ones. In
+   * that case, therefore, only an event trigger that can raise an error counts, and a trigger that
+   * merely audits DDL does not.
    */
   private static boolean mayRefuseDdl(PostgresDatabase database, boolean knowsRelay)
       throws SQLException {

@@ -7,7 +7,10 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.render.Rendered;
 
-/** Adds notes to the plan of {@code outboxctl install} that list the topics of the new connectors, and the ACLs that the Kafka Connect workers need for those topics. */
+/**
+ * Adds notes to the plan of {@code outboxctl install} that list the topics of the new connectors,
+ * and the ACLs that the Kafka Connect workers need for those topics.
+ */
 final class KafkaNeeds {
 
   private KafkaNeeds() {}

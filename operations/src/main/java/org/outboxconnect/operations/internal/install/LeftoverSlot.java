@@ -20,7 +20,10 @@ import org.outboxconnect.schema.SchemaScripts;
 public final class LeftoverSlot {
 
   /**
-   * Finds the leftover slots. A slot is a leftover if its publication has no tables, but has the options that admin/2_publication.sql gives a publication. PostgreSQL does not record which publication is used with a slot, so the query pairs each slot with the publication of the same name.
+   * Finds the leftover slots. A slot is a leftover if its publication has no tables, but has the
+   * options that admin/2_publication.sql gives a publication. PostgreSQL does not record which
+   * publication is used with a slot, so the query pairs each slot with the publication of the same
+   * name.
    */
   private static final String SLOTS =
       """
@@ -52,7 +55,8 @@ public final class LeftoverSlot {
   }
 
   /**
-   * Returns a hint that tells the user how to take over the leftover slots. The result is empty unless the database has leftover slots, and they all belonged to one outbox.
+   * Returns a hint that tells the user how to take over the leftover slots. The result is empty
+   * unless the database has leftover slots, and they all belonged to one outbox.
    */
   public static Optional<String> remedy(Context context) throws SQLException {
     PostgresDatabase database = context.database();
@@ -63,7 +67,9 @@ public final class LeftoverSlot {
   }
 
   static String remedy(Context context, Outbox outbox) throws SQLException {
-    // Include --connect in the hint if something is reading the slot. In that case, install needs access to Kafka Connect, because only the settings of the connector that reads the slot show which outbox the slot belongs to.
+    // Include --connect in the hint if something is reading the slot. In that case, install needs
+    // access to Kafka Connect, because only the settings of the connector that reads the slot show
+    // which outbox the slot belongs to.
     boolean needsConnect =
         context.hasConnect() || !outbox.slots(context.database(), "active").isEmpty();
     return "slot [%1$s] and its empty publication seem to remain from a schema that was dropped. If they were this outbox's, run `outboxctl install%4$s --slot %1$s --publication %2$s%3$s`"
@@ -88,7 +94,9 @@ public final class LeftoverSlot {
 
   /**
    * Whether an installation in this database has registered the slot, or has a registry that cannot
-   * be read. In both cases, the slot does not count as a leftover. It may belong to an existing installation whose publication has merely lost its tables, and {@code outboxctl recover} repairs such a publication.
+   * be read. In both cases, the slot does not count as a leftover. It may belong to an existing
+   * installation whose publication has merely lost its tables, and {@code outboxctl recover}
+   * repairs such a publication.
    */
   private static boolean isRegistered(PostgresDatabase database, String slot) throws SQLException {
     for (String home : Migrations.homes(database, SchemaScripts.OUTBOX)) {
@@ -111,7 +119,11 @@ public final class LeftoverSlot {
   }
 
   /**
-   * Whether an entry for the slot in {@code outbox_slots} must be ignored, because it can only be a side effect of the migrations. This happens when the migrations run again after the schema was dropped. Migration V5 cannot tell a new installation from an upgrade, so it records any existing slot that has the default name. The result is true if {@code home} is the schema that this command works on, and none of the outboxes in that schema uses the slot.
+   * Whether an entry for the slot in {@code outbox_slots} must be ignored, because it can only be a
+   * side effect of the migrations. This happens when the migrations run again after the schema was
+   * dropped. Migration V5 cannot tell a new installation from an upgrade, so it records any
+   * existing slot that has the default name. The result is true if {@code home} is the schema that
+   * this command works on, and none of the outboxes in that schema uses the slot.
    */
   private static boolean isMigratedAgain(PostgresDatabase database, String home, String slot)
       throws SQLException {

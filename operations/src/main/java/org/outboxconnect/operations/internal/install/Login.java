@@ -22,7 +22,9 @@ import org.postgresql.util.PasswordUtil;
 
 /**
  * Plans the connector's login role and its password. Roles belong to the whole server, so {@code
- * install} changes only a role that it has created for this database. It generates a new password for such a role only if it also generated the current password, and no connector or database session uses the role.
+ * install} changes only a role that it has created for this database. It generates a new password
+ * for such a role only if it also generated the current password, and no connector or database
+ * session uses the role.
  */
 final class Login {
 
@@ -47,7 +49,8 @@ final class Login {
   /**
    * Prepares to add the steps for a login role to a plan.
    *
-   * @param isApplied false if the plan is only printed as a script for a DBA to run. The privileges of the current role are then not checked, because the DBA has different privileges.
+   * @param isApplied false if the plan is only printed as a script for a DBA to run. The privileges
+   *     of the current role are then not checked, because the DBA has different privileges.
    */
   Login(Plan plan, ConnectorOptions options, Relay relay, Roles roles, boolean isApplied) {
     this.plan = plan;
@@ -104,7 +107,9 @@ final class Login {
   }
 
   /**
-   * Chooses the name of the login role. It avoids the default name if a role with that name was created for the connector of another database. That connector must not get access to this database's outbox.
+   * Chooses the name of the login role. It avoids the default name if a role with that name was
+   * created for the connector of another database. That connector must not get access to this
+   * database's outbox.
    */
   private String chooseRole(@Nullable String current) throws SQLException {
     String name = options.databaseSettings().getOrDefault("database.user", current);
@@ -231,7 +236,10 @@ final class Login {
   }
 
   /**
-   * Runs the statement that creates or alters the role. If another database session has just created the role, this method fails instead of altering that role. The other session may be a concurrent {@code install}, and altering the role could replace the password that the connector of that {@code install} uses.
+   * Runs the statement that creates or alters the role. If another database session has just
+   * created the role, this method fails instead of altering that role. The other session may be a
+   * concurrent {@code install}, and altering the role could replace the password that the connector
+   * of that {@code install} uses.
    */
   private void defineRole(String sql) throws SQLException {
     try {
@@ -248,7 +256,8 @@ final class Login {
 
   /**
    * Returns the PASSWORD clause. It normally contains a SCRAM verifier, which keeps the password
-   * out of the server's log. The hosted PostgreSQL service Neon does not accept a verifier, so on Neon the clause contains the password itself.
+   * out of the server's log. The hosted PostgreSQL service Neon does not accept a verifier, so on
+   * Neon the clause contains the password itself.
    */
   private String passwordClause(@Nullable String password) {
     if (password == null) {
@@ -300,7 +309,10 @@ final class Login {
   }
 
   /**
-   * Refuses the command if the current role may not give the REPLICATION attribute to the login role. Before PostgreSQL 16, only a superuser may give that attribute, but managed services have their own rules. This method therefore finds out by trying the statement in a transaction that is rolled back.
+   * Refuses the command if the current role may not give the REPLICATION attribute to the login
+   * role. Before PostgreSQL 16, only a superuser may give that attribute, but managed services have
+   * their own rules. This method therefore finds out by trying the statement in a transaction that
+   * is rolled back.
    */
   private void requireMayGiveReplication(boolean exists) throws SQLException {
     if (database.holds("SELECT rolsuper FROM pg_roles WHERE rolname = current_user")) {

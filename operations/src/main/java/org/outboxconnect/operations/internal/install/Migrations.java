@@ -28,9 +28,11 @@ import org.outboxconnect.schema.internal.SchemaPart;
 import org.outboxconnect.schema.internal.WidePublications;
 
 /**
- * Describes how far the migrations of the outbox or the inbox have been applied in one schema, and plans the missing migrations.
+ * Describes how far the migrations of the outbox or the inbox have been applied in one schema, and
+ * plans the missing migrations.
  *
- * @param installed the version of the last migration that was applied in the schema; 0 if none was applied
+ * @param installed the version of the last migration that was applied in the schema; 0 if none was
+ *     applied
  */
 record Migrations(SchemaScripts part, String schema, int installed) {
 
@@ -52,7 +54,10 @@ record Migrations(SchemaScripts part, String schema, int installed) {
       """;
 
   /**
-   * Finds the objects with the given signatures that belong to an outbox owner role. {@link #warnOfSeized} passes the signatures of the user's objects that have the same name as one of our objects. The query leaves out outbox tables. A user can give an outbox the name of one of our objects, but it is correct for an outbox to belong to the owner role.
+   * Finds the objects with the given signatures that belong to an outbox owner role. {@link
+   * #warnOfSeized} passes the signatures of the user's objects that have the same name as one of
+   * our objects. The query leaves out outbox tables. A user can give an outbox the name of one of
+   * our objects, but it is correct for an outbox to belong to the owner role.
    */
   private static final String SEIZED =
       """
@@ -77,7 +82,9 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   }
 
   /**
-   * Chooses the schema when {@code --schema} is not given. An existing installation is chosen only if it is on the search path or in our own schema, {@code outbox_connect}. An installation in any other schema may belong to another service.
+   * Chooses the schema when {@code --schema} is not given. An existing installation is chosen only
+   * if it is on the search path or in our own schema, {@code outbox_connect}. An installation in
+   * any other schema may belong to another service.
    */
   private static String choose(PostgresDatabase database, SchemaScripts part) throws SQLException {
     List<String> homes = homes(database, part);
@@ -89,7 +96,9 @@ record Migrations(SchemaScripts part, String schema, int installed) {
               .formatted(name(part), homes),
           "name that schema, or one for a new installation, with --schema");
     }
-    // Install into our own schema, outbox_connect, if the application already uses the name of our main table ("outbox" or "inbox") or of our view outbox_status. Applications often have an enum type named outbox_status.
+    // Install into our own schema, outbox_connect, if the application already uses the name of our
+    // main table ("outbox" or "inbox") or of our view outbox_status. Applications often have an
+    // enum type named outbox_status.
     boolean taken =
         database.holds("SELECT to_regclass(?) IS NOT NULL", name(part))
             || (part == SchemaScripts.OUTBOX
@@ -118,7 +127,10 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     return List.copyOf(SchemaMigrator.versions(database.connection(), part).keySet());
   }
 
-  /** Returns the objects in the schema that have a name which our migrations use. They include both our own objects and any objects of the user's with such a name. */
+  /**
+   * Returns the objects in the schema that have a name which our migrations use. They include both
+   * our own objects and any objects of the user's with such a name.
+   */
   Namesakes namesakes(PostgresDatabase database) throws SQLException {
     return Namesakes.read(database.connection(), SchemaPart.of(part), schema, installed);
   }
@@ -133,7 +145,8 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   }
 
   /**
-   * Whether the installed version has the view {@code outbox_status}, and the functions that a relay calls to register itself.
+   * Whether the installed version has the view {@code outbox_status}, and the functions that a
+   * relay calls to register itself.
    */
   boolean hasStatus() {
     return installed >= 7;
@@ -161,7 +174,10 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     return installed == 0 || installed >= LAST_TO_BLOCK_WRITERS;
   }
 
-  /** Returns the SQL of the migrations that have not been applied yet. It contains no BEGIN or COMMIT, so the caller can run it inside its own transaction. */
+  /**
+   * Returns the SQL of the migrations that have not been applied yet. It contains no BEGIN or
+   * COMMIT, so the caller can run it inside its own transaction.
+   */
   List<String> missing(PostgresDatabase database) throws SQLException {
     List<String> statements = createSchema(database);
     if (installed == 0) {
@@ -181,7 +197,10 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     return statements;
   }
 
-  /** Adds steps to the plan that apply the missing migrations, and that record them in the history table of Flyway or Liquibase. */
+  /**
+   * Adds steps to the plan that apply the missing migrations, and that record them in the history
+   * table of Flyway or Liquibase.
+   */
   void plan(Plan plan) throws SQLException {
     PostgresDatabase database = plan.context().database();
     Namesakes namesakes = namesakes(database);
@@ -194,7 +213,9 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     WidePublications.warning(database.connection(), SchemaPart.of(part), schema, installed)
         .ifPresent(plan.context().output()::warning);
     plan.useSchema(schema);
-    // followUps maps the version of a migration to further statements, such as the insert of its Flyway entry. They must commit in the same transaction as that migration, because an upgrade can stop after any migration.
+    // followUps maps the version of a migration to further statements, such as the insert of its
+    // Flyway entry. They must commit in the same transaction as that migration, because an upgrade
+    // can stop after any migration.
     Map<Integer, String> followUps = new HashMap<>();
     for (History history : History.of(database, this)) {
       planHistory(plan, history, followUps);
@@ -208,8 +229,10 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   }
 
   /**
-   * Tells the user where a new installation goes. If the database already has an installation, this method warns that a second one will be created. If the first installation goes into the user's schema by default, the method notes how many objects it adds there. The warning is printed directly, because {@code --print-sql} does not show the
-   * plan's warnings.
+   * Tells the user where a new installation goes. If the database already has an installation, this
+   * method warns that a second one will be created. If the first installation goes into the user's
+   * schema by default, the method notes how many objects it adds there. The warning is printed
+   * directly, because {@code --print-sql} does not show the plan's warnings.
    */
   private void describePlace(Plan plan) throws SQLException {
     List<String> others = homes(plan.context().database(), part);
@@ -270,7 +293,10 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   }
 
   /**
-   * Warns about objects that belong to the outbox's owner role but are not part of the outbox. The migrations of an earlier release may have changed the owner of such an object, because it has the same name as one of our objects. The previous owner was not recorded, so only the user can restore the ownership.
+   * Warns about objects that belong to the outbox's owner role but are not part of the outbox. The
+   * migrations of an earlier release may have changed the owner of such an object, because it has
+   * the same name as one of our objects. The previous owner was not recorded, so only the user can
+   * restore the ownership.
    */
   private void warnOfSeized(Plan plan, Namesakes namesakes) throws SQLException {
     String[] foreign =
@@ -301,7 +327,10 @@ record Migrations(SchemaScripts part, String schema, int installed) {
 
   /**
    * Plans to record a possible gap for each outbox whose slot or publication does not work. The gap
-   * is recorded in the transaction of the migration that creates the registry. The new registry has no other record that the outbox ever had a slot. Without the recorded gap, a later run of {@code install} would treat the outbox as new and create a slot, instead of requiring {@code outboxctl recover}.
+   * is recorded in the transaction of the migration that creates the registry. The new registry has
+   * no other record that the outbox ever had a slot. Without the recorded gap, a later run of
+   * {@code install} would treat the outbox as new and create a slot, instead of requiring {@code
+   * outboxctl recover}.
    */
   private void planGaps(Plan plan, Map<Integer, String> followUps) throws SQLException {
     PostgresDatabase database = plan.context().database();
@@ -329,7 +358,8 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   }
 
   /**
-   * Applies the missing migrations. If a migration fails, this method reports the version that the schema has reached. Each migration commits separately, so the earlier migrations stay applied.
+   * Applies the missing migrations. If a migration fails, this method reports the version that the
+   * schema has reached. Each migration commits separately, so the earlier migrations stay applied.
    */
   private void migrate(Context context, IntFunction<String> followUp) throws SQLException {
     PostgresDatabase database = context.database();

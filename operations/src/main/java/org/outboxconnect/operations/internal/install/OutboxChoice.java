@@ -14,7 +14,10 @@ import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Registry;
 
-/** Chooses the outbox that {@code outboxctl install} works on. One installation can have several outbox tables. */
+/**
+ * Chooses the outbox that {@code outboxctl install} works on. One installation can have several
+ * outbox tables.
+ */
 final class OutboxChoice {
 
   private static final String QUALIFY =

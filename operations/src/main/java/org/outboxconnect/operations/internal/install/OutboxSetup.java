@@ -51,7 +51,10 @@ final class OutboxSetup {
     this.target = Target.choose(plan.context(), options, current, adoption);
   }
 
-  /** Plans to create the outbox and the installation's group roles, and to grant those roles their privileges on every outbox of the installation. */
+  /**
+   * Plans to create the outbox and the installation's group roles, and to grant those roles their
+   * privileges on every outbox of the installation.
+   */
   Roles planTables(Adoption adoption, boolean sharesRoles) throws SQLException {
     Outbox names = target.planned();
     Set<String> tables = new LinkedHashSet<>(List.of(home));
@@ -93,13 +96,20 @@ final class OutboxSetup {
         "SET outbox.role_suffix = '%s';".formatted(roles.suffix().replaceFirst("_", "")));
     tables.forEach(table -> statements.addAll(Sql.files(table, ROLES)));
     if (existing.isEmpty() && !sharesRoles) {
-      // The installation gets new roles with a suffix, such as outbox_writer_shop. Grant them to the shared roles, which are the server-wide roles without a suffix, such as outbox_writer. Do so in the transaction that creates the new roles. If the grants were a separate step, the command could be interrupted before that step. A second run would then find the roles, and would not know that the grants are missing.
+      // The installation gets new roles with a suffix, such as outbox_writer_shop. Grant them to
+      // the shared roles, which are the server-wide roles without a suffix, such as outbox_writer.
+      // Do so in the transaction that creates the new roles. If the grants were a separate step,
+      // the command could be interrupted before that step. A second run would then find the roles,
+      // and would not know that the grants are missing.
       int block = Sql.files(home, ROLES).size();
       statements.set(block, statements.get(block) + roles.aliases(database));
       warnOfSharedRoles(roles);
     }
     if (isSchemaTheInstallers()) {
-      // Give the schema to the role that owns the outbox's tables, so that a dump can be restored without a superuser. Making a role the owner of a table requires that role to have CREATE on the schema. A dump sets the owners of tables before it grants that privilege. If the schema had another owner, only a superuser could therefore restore the dump.
+      // Give the schema to the role that owns the outbox's tables, so that a dump can be restored
+      // without a superuser. Making a role the owner of a table requires that role to have CREATE
+      // on the schema. A dump sets the owners of tables before it grants that privilege. If the
+      // schema had another owner, only a superuser could therefore restore the dump.
       statements.add(
           "ALTER SCHEMA %s OWNER TO %s;"
               .formatted(Sql.identifier(migrations.schema()), roles.name("owner")));
@@ -111,7 +121,10 @@ final class OutboxSetup {
     return roles;
   }
 
-  /** Whether this run of {@code install} will create the schema, or an earlier run by the same database role has created it. */
+  /**
+   * Whether this run of {@code install} will create the schema, or an earlier run by the same
+   * database role has created it.
+   */
   private boolean isSchemaTheInstallers() throws SQLException {
     return !database.holds(
         "SELECT NOT (obj_description(oid, 'pg_namespace') IS NOT DISTINCT FROM ? AND pg_get_userbyid(nspowner) = current_user AND has_database_privilege(current_database(), 'CREATE')) FROM pg_namespace WHERE nspname = ?",
@@ -121,8 +134,9 @@ final class OutboxSetup {
 
   /**
    * Warns if the shared roles, which are the server-wide roles such as {@code outbox_writer}, are
-   * already in use on this server. In that case, granting a shared role to a service does not give the service access to this installation. The
-   * warning is printed directly, because {@code --print-sql} does not show the plan's warnings.
+   * already in use on this server. In that case, granting a shared role to a service does not give
+   * the service access to this installation. The warning is printed directly, because {@code
+   * --print-sql} does not show the plan's warnings.
    */
   private void warnOfSharedRoles(Roles roles) throws SQLException {
     if (!Roles.isFirst(database)) {
@@ -170,7 +184,9 @@ final class OutboxSetup {
 
   /**
    * Plans to let the outbox accept binary payloads and tombstones. Without this step, the outbox
-   * accepts them only after the connector has registered. With this step, writers do not have to wait for the connector before they write such events. The {@link Adoption} of an existing table with a bytea payload column does not have to wait either.
+   * accepts them only after the connector has registered. With this step, writers do not have to
+   * wait for the connector before they write such events. The {@link Adoption} of an existing table
+   * with a bytea payload column does not have to wait either.
    */
   void planBinary() {
     String table = target.planned().table();
@@ -181,8 +197,9 @@ final class OutboxSetup {
   }
 
   /**
-   * Plans to let the outbox accept the given explicit topics. An explicit topic is a topic that a writer names directly, instead of letting the aggregate type select the topic. If a relay has already registered, the
-   * list of topics that it has declared stays in effect instead.
+   * Plans to let the outbox accept the given explicit topics. An explicit topic is a topic that a
+   * writer names directly, instead of letting the aggregate type select the topic. If a relay has
+   * already registered, the list of topics that it has declared stays in effect instead.
    */
   void planTopics(ExplicitTopics topics) {
     String table = target.planned().table();
@@ -219,7 +236,11 @@ final class OutboxSetup {
     adoption.plan(plan, target.planned().table());
   }
 
-  /** Whether the outbox has had a slot that no longer works, or has a publication that the relay cannot use. Only {@code outboxctl recover} may replace the slot or the publication, so {@code install} must stop. */
+  /**
+   * Whether the outbox has had a slot that no longer works, or has a publication that the relay
+   * cannot use. Only {@code outboxctl recover} may replace the slot or the publication, so {@code
+   * install} must stop.
+   */
   boolean needsRecovery() throws SQLException {
     Outbox outbox = target.current();
     return outbox.needsRecovery(database)
@@ -235,7 +256,8 @@ final class OutboxSetup {
   }
 
   /**
-   * Returns the error with which {@code install} stops if {@link #needsRecovery} is true. The error states the reason, and tells the user how to repair the outbox.
+   * Returns the error with which {@code install} stops if {@link #needsRecovery} is true. The error
+   * states the reason, and tells the user how to repair the outbox.
    */
   CommandException refusal(boolean isUpgraded) throws SQLException {
     if (hasUnusablePublication()) {
@@ -254,8 +276,10 @@ final class OutboxSetup {
   }
 
   /**
-   * Plans to record a possible gap for an outbox that needs recovery, if the installed schema is older than migration V5. Such a schema does not record that the outbox had a slot. Without the recorded gap, a second run of {@code install} would mistake the
-   * outbox for a new one, and create a new slot.
+   * Plans to record a possible gap for an outbox that needs recovery, if the installed schema is
+   * older than migration V5. Such a schema does not record that the outbox had a slot. Without the
+   * recorded gap, a second run of {@code install} would mistake the outbox for a new one, and
+   * create a new slot.
    */
   void planGapNote() {
     if (migrations.installed() < 5) {
@@ -271,7 +295,9 @@ final class OutboxSetup {
   }
 
   /**
-   * Plans to create the publications and slots of the outbox that is being installed. If the publication of an existing outbox lacks the heartbeat table, this method also plans to add that table.
+   * Plans to create the publications and slots of the outbox that is being installed. If the
+   * publication of an existing outbox lacks the heartbeat table, this method also plans to add that
+   * table.
    */
   void planSlots(Adoption adoption) throws SQLException {
     Outbox names = target.planned();
@@ -301,7 +327,9 @@ final class OutboxSetup {
 
   /**
    * Plans to register {@code OutboxCdcSource} as the outbox's relay, as the connector would at its
-   * first start. Registering regenerates the write functions, and a PostgreSQL event trigger might refuse that DDL if the connector ran it. After this step, the connector does not have to redefine any write function when it starts. Plan this step after the slot is created, because a
+   * first start. Registering regenerates the write functions, and a PostgreSQL event trigger might
+   * refuse that DDL if the connector ran it. After this step, the connector does not have to
+   * redefine any write function when it starts. Plan this step after the slot is created, because a
    * registered CDC relay without a slot looks as if its slot was lost.
    */
   void planCdcSource(boolean readsMessages) {

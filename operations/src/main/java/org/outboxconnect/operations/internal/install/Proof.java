@@ -35,14 +35,23 @@ import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Control;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
-/** Plans the last step of {@code outboxctl install}, which verifies that the relay works. The step writes a test event and waits until that event reaches Kafka. If no test event is wanted, or if it could block the connector or reach a business topic, the step only waits until the connector runs and, with CDC, has read its slot. */
+/**
+ * Plans the last step of {@code outboxctl install}, which verifies that the relay works. The step
+ * writes a test event and waits until that event reaches Kafka. If no test event is wanted, or if
+ * it could block the connector or reach a business topic, the step only waits until the connector
+ * runs and, with CDC, has read its slot.
+ */
 final class Proof {
 
   private static final String TYPE = TopicNaming.TEST_TYPE;
   private static final Duration FAILURE_GRACE = Duration.ofSeconds(4);
 
   /**
-   * Counts the slots whose relay has delivered everything up to a given moment. The parameters give that moment both as an LSN and as a time. A slot counts if it has confirmed the LSN. It also counts if Kafka has acknowledged a heartbeat of that slot that was written after the time. The heartbeat shows delivery sooner, because a slot advances only when the Connect worker flushes its offsets.
+   * Counts the slots whose relay has delivered everything up to a given moment. The parameters give
+   * that moment both as an LSN and as a time. A slot counts if it has confirmed the LSN. It also
+   * counts if Kafka has acknowledged a heartbeat of that slot that was written after the time. The
+   * heartbeat shows delivery sooner, because a slot advances only when the Connect worker flushes
+   * its offsets.
    */
   private static final String SLOTS_PASSED =
       """
@@ -94,13 +103,18 @@ final class Proof {
   }
 
   /**
-   * Whether the connector checks its privilege on the test event's topic, and skips the test event if it may not write there. A test event cannot block such a connector.
+   * Whether the connector checks its privilege on the test event's topic, and skips the test event
+   * if it may not write there. A test event cannot block such a connector.
    */
   private static boolean checksTopic(ConnectorModel connector) {
     return connector.hasOutboxInterceptor() && !connector.isDebezium();
   }
 
-  /** Returns the topic to which a connector with these settings sends the test event. The result is empty unless the settings show that the connector accepts the test event, and sends no other event to that topic. */
+  /**
+   * Returns the topic to which a connector with these settings sends the test event. The result is
+   * empty unless the settings show that the connector accepts the test event, and sends no other
+   * event to that topic.
+   */
   static Optional<String> topic(Map<String, String> config) {
     String standard = ConnectorOptions.AGGREGATE_TYPE + ".events";
     String pattern =
@@ -155,7 +169,9 @@ final class Proof {
       database.executeScript("DELETE FROM %s WHERE id = '%s'".formatted(table, id));
     }
     if (wasSkipped(id)) {
-      // The relay has skipped the test event, because it may not write to the topic. It has recorded that in outbox_registry.publish_error, which would make the monitor raise an alert. Clear the error, because the warning below already tells the user.
+      // The relay has skipped the test event, because it may not write to the topic. It has
+      // recorded that in outbox_registry.publish_error, which would make the monitor raise an
+      // alert. Clear the error, because the warning below already tells the user.
       database.execute(
           "UPDATE outbox_registry SET publish_error = NULL, publish_error_at = NULL WHERE strpos(publish_error, ?) > 0",
           id);

@@ -14,7 +14,10 @@ import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 
 /**
- * Corrects the table {@code outbox_registry} when it does not match this database, for example after the database was copied or its tables were truncated. The commands of {@code outboxctl} make these corrections first, because they plan all their other changes from the contents of the registry.
+ * Corrects the table {@code outbox_registry} when it does not match this database, for example
+ * after the database was copied or its tables were truncated. The commands of {@code outboxctl}
+ * make these corrections first, because they plan all their other changes from the contents of the
+ * registry.
  */
 public final class Registration {
 
@@ -49,7 +52,8 @@ public final class Registration {
   }
 
   /**
-   * Refuses the command if the installation does not belong to its owner role, such as {@code outbox_owner_shop}. That can happen after a database restore.
+   * Refuses the command if the installation does not belong to its owner role, such as {@code
+   * outbox_owner_shop}. That can happen after a database restore.
    */
   public static void requireOwners(PostgresDatabase database) throws SQLException {
     Roles roles = Roles.find(database).orElse(null);
@@ -59,13 +63,18 @@ public final class Registration {
     }
   }
 
-  /** Plans to register the outboxes again if the registry is empty, as it is after a TRUNCATE of all tables. */
+  /**
+   * Plans to register the outboxes again if the registry is empty, as it is after a TRUNCATE of all
+   * tables.
+   */
   public static void planRestore(Plan plan) throws SQLException {
     List<Outbox> lost = Registry.lost(plan.context().database());
     if (lost.isEmpty()) {
       return;
     }
-    // Register all outboxes in one transaction, so that an interruption cannot leave the registry partly filled. This method repairs only an empty registry, so a later run would not add the remaining outboxes.
+    // Register all outboxes in one transaction, so that an interruption cannot leave the registry
+    // partly filled. This method repairs only an empty registry, so a later run would not add the
+    // remaining outboxes.
     StringBuilder sql = new StringBuilder();
     for (Outbox outbox : lost) {
       sql.append(outbox.registration()).append('\n');
@@ -104,7 +113,9 @@ public final class Registration {
   }
 
   /**
-   * Plans to give the outboxes of a copied database a new slot name. The copied registry still names the slot of the original database, so the step also deletes what the copy's tables have recorded about that slot.
+   * Plans to give the outboxes of a copied database a new slot name. The copied registry still
+   * names the slot of the original database, so the step also deletes what the copy's tables have
+   * recorded about that slot.
    */
   static void planDetach(Plan plan, Outbox selected, ConnectorOptions options) throws SQLException {
     PostgresDatabase database = plan.context().database();

@@ -18,7 +18,10 @@ import org.outboxconnect.schema.internal.SchemaPart;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 
-/** Drops the database objects of one installation of the outbox or the inbox. It does not use CASCADE, so it fails if one of the user's own objects depends on them. */
+/**
+ * Drops the database objects of one installation of the outbox or the inbox. It does not use
+ * CASCADE, so it fails if one of the user's own objects depends on them.
+ */
 final class Removal {
 
   private static final int FIRST_LOCK_TIMEOUT_MS = 100;
@@ -31,7 +34,8 @@ final class Removal {
       UNION SELECT relation::oid FROM %s WHERE relation IS NOT NULL""";
 
   /**
-   * Lists the given relations together with their partitions, because dropping a partitioned table also drops its partitions.
+   * Lists the given relations together with their partitions, because dropping a partitioned table
+   * also drops its partitions.
    */
   private static final String WITH_PARTITIONS =
       """
@@ -86,7 +90,10 @@ final class Removal {
       """;
 
   /**
-   * Lists the roles that meet a condition, but only if all of them can be dropped. A role cannot be dropped if it has objects or privileges in any database, if the current role may not administer it, or if it is an alias. An alias is a server-wide role, such as {@code outbox_writer}, that is a member of an installation's own role, such as {@code outbox_writer_shop}.
+   * Lists the roles that meet a condition, but only if all of them can be dropped. A role cannot be
+   * dropped if it has objects or privileges in any database, if the current role may not administer
+   * it, or if it is an alias. An alias is a server-wide role, such as {@code outbox_writer}, that
+   * is a member of an installation's own role, such as {@code outbox_writer_shop}.
    */
   private static final String UNUSED_ROLES =
       "SELECT string_agg(quote_ident(rolname), ', ') FROM pg_roles WHERE %%s HAVING NOT bool_or(%s OR %s OR NOT %s)"
@@ -95,7 +102,9 @@ final class Removal {
   /**
    * Extends the list of objects to drop with those that a later release has installed. This release
    * does not know their names, so it takes them from the schema's inventory, which is a function
-   * such as {@code outbox_installed_objects()}. The query ignores objects outside the current schema. If the schema was renamed, its inventory still refers to the former name, and could list the objects of another schema that has taken that name.
+   * such as {@code outbox_installed_objects()}. The query ignores objects outside the current
+   * schema. If the schema was renamed, its inventory still refers to the former name, and could
+   * list the objects of another schema that has taken that name.
    */
   private static final String OF_LATER_RELEASES =
       """
@@ -109,7 +118,9 @@ final class Removal {
       "SELECT concat('DROP ROUTINE ' || string_agg(routine::text, ', '), '; DROP TABLE ' || string_agg(relation::text, ', ')) FROM %s";
 
   /**
-   * Tells whether anything depends on a schema. Besides the objects in the schema, this includes a publication {@code FOR TABLES IN SCHEMA}, and default privileges that are defined for the schema.
+   * Tells whether anything depends on a schema. Besides the objects in the schema, this includes a
+   * publication {@code FOR TABLES IN SCHEMA}, and default privileges that are defined for the
+   * schema.
    */
   private static final String SCHEMA_HAS_OBJECTS =
       "SELECT true FROM pg_depend JOIN pg_namespace ON pg_namespace.oid = refobjid WHERE refclassid = 'pg_namespace'::regclass AND nspname = ? LIMIT 1";
@@ -165,7 +176,10 @@ final class Removal {
         migrations.schema());
   }
 
-  /** Checks that the objects can be dropped, by dropping them in a transaction that is rolled back. Throws if they cannot be dropped. */
+  /**
+   * Checks that the objects can be dropped, by dropping them in a transaction that is rolled back.
+   * Throws if they cannot be dropped.
+   */
   void rehearse() throws Exception {
     inTransaction(this::dropObjects, false);
   }
@@ -186,7 +200,10 @@ final class Removal {
   /**
    * Runs an action in a transaction, and retries it with a doubled lock timeout after a lock
    * conflict. Relays, monitors and writers lock the same objects in a different order, which can
-   * cause a deadlock. The first attempts give up before {@code deadlock_timeout}, so that PostgreSQL does not abort the other transaction to resolve the deadlock. The last attempts wait longer than {@code deadlock_timeout}, because PostgreSQL cancels an autovacuum that holds the lock only after that time.
+   * cause a deadlock. The first attempts give up before {@code deadlock_timeout}, so that
+   * PostgreSQL does not abort the other transaction to resolve the deadlock. The last attempts wait
+   * longer than {@code deadlock_timeout}, because PostgreSQL cancels an autovacuum that holds the
+   * lock only after that time.
    */
   private void inTransaction(Plan.Action action, boolean commit) throws Exception {
     for (int millis = FIRST_LOCK_TIMEOUT_MS; millis <= LAST_LOCK_TIMEOUT_MS; millis *= 2) {
@@ -236,7 +253,9 @@ final class Removal {
     takeSchemaFrom(roles);
     database.executeScript(
         OUTBOX.formatted(OUTBOX_RELATIONS.formatted(inventory()), inventory(), arrayOf(roles)));
-    // Drop the installation's group roles, but only those that have a COMMENT. This skips the aliases (see UNUSED_ROLES), which are the only roles that we create without a comment. The aliases are dropped below, if no other installation of the outbox remains in the database.
+    // Drop the installation's group roles, but only those that have a COMMENT. This skips the
+    // aliases (see UNUSED_ROLES), which are the only roles that we create without a comment. The
+    // aliases are dropped below, if no other installation of the outbox remains in the database.
     dropRoles(groupsAmong(roles) + " AND shobj_description(oid, 'pg_authid') IS NOT NULL");
     if (Migrations.homes(database, SchemaScripts.OUTBOX).isEmpty()) {
       String comment = Sql.literal(Login.COMMENT.formatted(database.url().database()));
@@ -257,7 +276,10 @@ final class Removal {
     }
   }
 
-  /** Returns SQL for a FROM clause that lists the tables, views and routines of the installation. It has the columns {@code relation} and {@code routine}, and each row sets one of them. */
+  /**
+   * Returns SQL for a FROM clause that lists the tables, views and routines of the installation. It
+   * has the columns {@code relation} and {@code routine}, and each row sets one of them.
+   */
   private String inventory() throws SQLException {
     String names =
         SchemaPart.of(migrations.part()).history().created().stream()
@@ -278,7 +300,8 @@ final class Removal {
   }
 
   /**
-   * Returns the SQL condition that selects these group roles. We create them without LOGIN, so a login role with such a name belongs to the user, and the condition excludes it.
+   * Returns the SQL condition that selects these group roles. We create them without LOGIN, so a
+   * login role with such a name belongs to the user, and the condition excludes it.
    */
   private static String groupsAmong(Roles roles) {
     return "NOT rolcanlogin AND rolname = ANY (" + arrayOf(roles) + ")";

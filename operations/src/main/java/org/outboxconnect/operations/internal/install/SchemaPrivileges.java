@@ -7,15 +7,20 @@ import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.Sql;
 
 /**
- * Checks that the administrator, which is the role that runs {@code outboxctl install}, can use an existing schema and grant privileges on it to other roles. If the administrator cannot, the command is refused before its first change. The check is needed because PostgreSQL only warns when a role without the grant option runs GRANT. Without the check, the missing privilege would cause a failure only in a later step.
+ * Checks that the administrator, which is the role that runs {@code outboxctl install}, can use an
+ * existing schema and grant privileges on it to other roles. If the administrator cannot, the
+ * command is refused before its first change. The check is needed because PostgreSQL only warns
+ * when a role without the grant option runs GRANT. Without the check, the missing privilege would
+ * cause a failure only in a later step.
  *
  * @param schema the name of the schema, which need not exist
  */
 record SchemaPrivileges(PostgresDatabase database, String schema) {
 
   /**
-   * Tells whether a grantee lacks a privilege on the schema, and the administrator cannot grant that privilege. If the grantee does not exist yet, the query checks PUBLIC instead, because a new role starts with the
-   * privileges of PUBLIC.
+   * Tells whether a grantee lacks a privilege on the schema, and the administrator cannot grant
+   * that privilege. If the grantee does not exist yet, the query checks PUBLIC instead, because a
+   * new role starts with the privileges of PUBLIC.
    */
   private static final String CANNOT_GRANT =
       """

@@ -6,7 +6,10 @@ import org.outboxconnect.operations.internal.render.Platform;
 import org.outboxconnect.operations.internal.render.Relay;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
-/** Stops {@code outboxctl install} with an error if the server does not meet the requirements, or if the connected role lacks a privilege that the installation needs. */
+/**
+ * Stops {@code outboxctl install} with an error if the server does not meet the requirements, or if
+ * the connected role lacks a privilege that the installation needs.
+ */
 final class ServerCheck {
 
   private ServerCheck() {}
@@ -21,7 +24,9 @@ final class ServerCheck {
   }
 
   /**
-   * Throws unless the database and the current role meet the requirements of an outbox. If {@code printSql} is true, the command only prints a script that another role runs later. In that case, only the database's encoding is checked.
+   * Throws unless the database and the current role meet the requirements of an outbox. If {@code
+   * printSql} is true, the command only prints a script that another role runs later. In that case,
+   * only the database's encoding is checked.
    */
   static void requireOutboxSupport(
       PostgresDatabase database, Target target, Platform platform, boolean printSql)

@@ -19,7 +19,9 @@ import org.outboxconnect.storeadmin.StoreAdmin;
 record StoreInstallation(Context context, ChangeOptions change) {
 
   /**
-   * The rules of {@code outboxctl doctor} whose findings prevent an installation. They report a read-only server, and a MongoDB server that is not in a replica set. An administrator could create the tables on such a server, but no writer could use them.
+   * The rules of {@code outboxctl doctor} whose findings prevent an installation. They report a
+   * read-only server, and a MongoDB server that is not in a replica set. An administrator could
+   * create the tables on such a server, but no writer could use them.
    */
   private static final Set<String> OBSTACLES = Set.of("read-only-server", "no-replica-set");
 

@@ -40,7 +40,10 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
       return new Target(current, relay, current, inUse);
     } else if (usesSlot) {
       if (Outbox.isUsablePublication(current.publication())) {
-        // Refuse options that would change the outbox's slot, publication or number of shards. This check is skipped if the current publication has a name that no connector can use. In that case, install stops later, and tells the user to replace the publication with outboxctl recover.
+        // Refuse options that would change the outbox's slot, publication or number of shards. This
+        // check is skipped if the current publication has a name that no connector can use. In that
+        // case, install stops later, and tells the user to replace the publication with outboxctl
+        // recover.
         requireSameNames(options, current);
       }
       return new Target(current, relay, current, true);
@@ -89,7 +92,9 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
       return existing;
     }
     // Do not assume CDC for a table that is already in use. The polling relay of earlier releases
-    // does not register, so it may be reading the table unnoticed. If install created a slot, the write functions would start to delete each row right after its insert, and the polling relay would never see those events.
+    // does not register, so it may be reading the table unnoticed. If install created a slot, the
+    // write functions would start to delete each row right after its insert, and the polling relay
+    // would never see those events.
     if (options.relay != Relay.POLLING
         && database.holds("SELECT to_regclass(?) IS NOT NULL", current.table())) {
       boolean hasRows = database.holds("SELECT EXISTS (SELECT FROM " + current.table() + ")");
@@ -105,7 +110,10 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
     return requireNonNullElse(options.relay, Relay.CDC);
   }
 
-  /** Whether the outbox table contains only unpublished fallback rows. Such rows were written while no relay existed, so they do not indicate that a polling relay reads the table. */
+  /**
+   * Whether the outbox table contains only unpublished fallback rows. Such rows were written while
+   * no relay existed, so they do not indicate that a polling relay reads the table.
+   */
   private static boolean isFirstInstallation(PostgresDatabase database, Outbox outbox)
       throws SQLException {
     return database.hasOur("outbox_fallback")
@@ -125,7 +133,10 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
     }
   }
 
-  /** Whether the outbox takes over a slot that remains from an earlier installation whose schema was dropped; see {@link LeftoverSlot}. */
+  /**
+   * Whether the outbox takes over a slot that remains from an earlier installation whose schema was
+   * dropped; see {@link LeftoverSlot}.
+   */
   boolean takesLeftoverSlot(PostgresDatabase database) throws SQLException {
     return relay == Relay.CDC && !inUse && LeftoverSlot.fits(database, planned);
   }
@@ -139,7 +150,10 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
   }
 
   /**
-   * Refuses if a planned slot or publication already exists. There is one exception: the outbox may share the existing slot of other outboxes if {@code mayJoin} is true. That is the case if the outbox's registry entry already names that slot, or if the user has given both {@code --slot} and {@code --publication}.
+   * Refuses if a planned slot or publication already exists. There is one exception: the outbox may
+   * share the existing slot of other outboxes if {@code mayJoin} is true. That is the case if the
+   * outbox's registry entry already names that slot, or if the user has given both {@code --slot}
+   * and {@code --publication}.
    */
   private void requireFreeNames(PostgresDatabase database, boolean mayJoin) throws SQLException {
     for (int shard = 0; shard < planned.shards(); shard++) {

@@ -13,7 +13,11 @@ import org.outboxconnect.operations.internal.server.Sql;
 final class Undelivered {
 
   /**
-   * Builds an SQL condition on the outbox's {@code position} column. The condition matches the {@code RETAINED} rows that were written after the slot was created. The slot has "seen" these rows, which means that their inserts are in the WAL that it decodes. {@link #ROWS} does not count the matching rows, because the slot delivers them. However, {@link #ROWS} does count fallback rows that match, because the slot does not deliver a fallback row.
+   * Builds an SQL condition on the outbox's {@code position} column. The condition matches the
+   * {@code RETAINED} rows that were written after the slot was created. The slot has "seen" these
+   * rows, which means that their inserts are in the WAL that it decodes. {@link #ROWS} does not
+   * count the matching rows, because the slot delivers them. However, {@link #ROWS} does count
+   * fallback rows that match, because the slot does not deliver a fallback row.
    */
   private static final String SEEN =
       """
@@ -67,7 +71,9 @@ final class Undelivered {
   }
 
   /**
-   * Counts the held events and the unpublished rows. It leaves out the rows that match the {@link #SEEN} condition from the last call of {@link #count}. A slot delivers the events of those rows, so they are counted by reading that slot instead.
+   * Counts the held events and the unpublished rows. It leaves out the rows that match the {@link
+   * #SEEN} condition from the last call of {@link #count}. A slot delivers the events of those
+   * rows, so they are counted by reading that slot instead.
    */
   long rows() throws SQLException {
     // outboxctl spill moves heartbeat rows into outbox_held along with the events. Heartbeats are

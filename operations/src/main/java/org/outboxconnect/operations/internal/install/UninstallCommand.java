@@ -245,7 +245,8 @@ public final class UninstallCommand extends Subcommand {
   }
 
   /**
-   * Stops the connectors. If writers have added events since the relay caught up, this method resumes the connectors that were running, and fails the command.
+   * Stops the connectors. If writers have added events since the relay caught up, this method
+   * resumes the connectors that were running, and fails the command.
    */
   private void stop(
       Control control, Set<String> connectors, List<Outbox> withSlots, Undelivered undelivered)
@@ -269,7 +270,9 @@ public final class UninstallCommand extends Subcommand {
 
   /**
    * Plans to drop the slots. Without {@code --discard-undelivered}, the step first copies any
-   * events that are still in the slot into the outbox table. An event that was written after the connectors were stopped is therefore not lost. If the step finds such an undelivered event in the table, it fails the command before any table is dropped.
+   * events that are still in the slot into the outbox table. An event that was written after the
+   * connectors were stopped is therefore not lost. If the step finds such an undelivered event in
+   * the table, it fails the command before any table is dropped.
    */
   private void planSlots(
       Plan plan, Context context, List<Outbox> withSlots, Undelivered undelivered) {

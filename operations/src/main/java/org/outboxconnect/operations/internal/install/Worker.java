@@ -35,7 +35,10 @@ record Worker(Context context, Relay relay) {
 
   /**
    * Has the worker validate a connector's settings, and refuses the command if the worker rejects
-   * them. Our presets contain {@code producer.override.*} settings, which a worker can forbid. In that case, this method removes those overrides and validates again. Before the new validation, it calls {@code adapt}, so that the caller can adjust the settings that depend on the removed overrides.
+   * them. Our presets contain {@code producer.override.*} settings, which a worker can forbid. In
+   * that case, this method removes those overrides and validates again. Before the new validation,
+   * it calls {@code adapt}, so that the caller can adjust the settings that depend on the removed
+   * overrides.
    */
   Rendered validated(Rendered connector, Consumer<Map<String, String>> adapt) {
     Map<String, List<String>> errors = errors(connector);

@@ -35,7 +35,8 @@ final class Diagnosis {
 
   /**
    * Tells whether the publication was changed or recreated since its state was recorded in the
-   * registry. The connector {@code OutboxCdcSource} makes the same comparison when it starts, and records a possible gap if the publication has changed.
+   * registry. The connector {@code OutboxCdcSource} makes the same comparison when it starts, and
+   * records a possible gap if the publication has changed.
    */
   private static final String PUBLICATION_CHANGED =
       """
@@ -58,20 +59,34 @@ final class Diagnosis {
   /** Faults of slots and publications. */
   final List<String> faults = new ArrayList<>();
 
-  /** Maps the name of each connector whose stored offsets are wrong to the reason why they are wrong. */
+  /**
+   * Maps the name of each connector whose stored offsets are wrong to the reason why they are
+   * wrong.
+   */
   final Map<String, String> wrongOffsets = new LinkedHashMap<>();
 
-  /** Maps a slot's name to the reason why the slot may have lost events. The database does not record these possible gaps by itself, so {@link Procedure} records them. */
+  /**
+   * Maps a slot's name to the reason why the slot may have lost events. The database does not
+   * record these possible gaps by itself, so {@link Procedure} records them.
+   */
   final Map<String, String> gaps = new LinkedHashMap<>();
 
-  /** Whether the publication has been changed or recreated since {@code OutboxCdcSource} last checked it. */
+  /**
+   * Whether the publication has been changed or recreated since {@code OutboxCdcSource} last
+   * checked it.
+   */
   final boolean hasChangedPublication;
 
-  /** The number of unpublished rows that no connector will send unless they are resent. These are the missed rows, which the slot may never have seen. Fallback rows count too if the relay may be Debezium's {@code PostgresConnector}, which does not publish them. */
+  /**
+   * The number of unpublished rows that no connector will send unless they are resent. These are
+   * the missed rows, which the slot may never have seen. Fallback rows count too if the relay may
+   * be Debezium's {@code PostgresConnector}, which does not publish them.
+   */
   final long strandedRows;
 
   /**
-   * Describes, in one sentence each, the standby servers that hold back the outbox's slots or commits. The recovery only reports those standbys, because only an operator can repair them.
+   * Describes, in one sentence each, the standby servers that hold back the outbox's slots or
+   * commits. The recovery only reports those standbys, because only an operator can repair them.
    */
   final List<String> standbys;
 
@@ -118,7 +133,11 @@ final class Diagnosis {
   }
 
   /**
-   * Counts the unpublished rows that may have to be resent after a repair. The table {@code outbox_marks} records which rows the slot has seen, but a repair of the slot or the publication can invalidate that record. Any unpublished row may then have been missed. The count omits the events in {@code outbox_held}, which the relay sends from that table. It also omits fallback rows, unless the relay may be Debezium's {@code PostgresConnector}.
+   * Counts the unpublished rows that may have to be resent after a repair. The table {@code
+   * outbox_marks} records which rows the slot has seen, but a repair of the slot or the publication
+   * can invalidate that record. Any unpublished row may then have been missed. The count omits the
+   * events in {@code outbox_held}, which the relay sends from that table. It also omits fallback
+   * rows, unless the relay may be Debezium's {@code PostgresConnector}.
    */
   long unpublishedRows() throws SQLException {
     return database.number(
@@ -161,7 +180,11 @@ final class Diagnosis {
 
   /**
    * Adds a reason to {@link #gaps} if the server was promoted, restored or upgraded, or if the
-   * publication was dropped. The recovery assumes that each gap in that map starts after the last heartbeat that Kafka has acknowledged. That assumption does not hold for a publication that was changed but still exists. Such a publication can deliver heartbeats while it omits events, so its gap can start earlier. That case is therefore reported through {@link #hasChangedPublication} instead of the map.
+   * publication was dropped. The recovery assumes that each gap in that map starts after the last
+   * heartbeat that Kafka has acknowledged. That assumption does not hold for a publication that was
+   * changed but still exists. Such a publication can deliver heartbeats while it omits events, so
+   * its gap can start earlier. That case is therefore reported through {@link
+   * #hasChangedPublication} instead of the map.
    */
   private void checkHistory() throws SQLException {
     for (String slot : database.query(SERVER_CHANGED, row -> row.getString(1), outbox.table())) {
@@ -180,7 +203,10 @@ final class Diagnosis {
   }
 
   /**
-   * Adds a fault and a possible gap to the diagnosis if no connector can use the publication's name, for example because it has capitals. Debezium sends the name without quotes, so PostgreSQL reads it as the name of a different publication. The slot may therefore have advanced past events without delivering them.
+   * Adds a fault and a possible gap to the diagnosis if no connector can use the publication's
+   * name, for example because it has capitals. Debezium sends the name without quotes, so
+   * PostgreSQL reads it as the name of a different publication. The slot may therefore have
+   * advanced past events without delivering them.
    */
   private void checkPublicationName() {
     String name = outbox.publication();
@@ -217,7 +243,10 @@ final class Diagnosis {
     if (offset.isBeyondWal) {
       noteOffset(connector, "its offset %s is beyond the end of the WAL".formatted(offset.lsn));
     } else if (offset.isBehindSlot && faults.isEmpty() && traces.contains("no longer available")) {
-      // An offset that is behind the slot counts as wrong only if the connector has failed because of it, with the error "no longer available". The positions alone prove nothing. In normal operation, the slot also moves ahead of the stored offset while the connector drops records instead of sending them.
+      // An offset that is behind the slot counts as wrong only if the connector has failed because
+      // of it, with the error "no longer available". The positions alone prove nothing. In normal
+      // operation, the slot also moves ahead of the stored offset while the connector drops records
+      // instead of sending them.
       noteOffset(connector, "its slot has moved past its offset " + offset.lsn);
     }
   }
@@ -229,7 +258,10 @@ final class Diagnosis {
         "connector \"%s\" may have skipped events: %s".formatted(connector.name(), problem));
   }
 
-  /** Returns a sentence for each fault and each wrong offset, and one for the rows that have to be resent. */
+  /**
+   * Returns a sentence for each fault and each wrong offset, and one for the rows that have to be
+   * resent.
+   */
   List<String> findings() {
     List<String> findings = new ArrayList<>();
     faults.forEach(fault -> findings.add("%s: %s.".formatted(outbox.table(), fault)));

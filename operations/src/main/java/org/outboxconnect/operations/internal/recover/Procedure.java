@@ -16,14 +16,18 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Sql;
 
 /**
- * Plans the steps of {@code outboxctl recover}. The plan first stops the connectors and deletes their offsets, then repairs
- * the slots, and only then resumes the connectors. If the command is interrupted, the connectors therefore stay stopped. The next run finds the stopped connectors, and includes them in its own plan.
+ * Plans the steps of {@code outboxctl recover}. The plan first stops the connectors and deletes
+ * their offsets, then repairs the slots, and only then resumes the connectors. If the command is
+ * interrupted, the connectors therefore stay stopped. The next run finds the stopped connectors,
+ * and includes them in its own plan.
  */
 final class Procedure {
 
   /**
    * Finds the outbox's publications that do not publish inserts, or that also publish other
-   * operations. The recovery changes those publications to publish only inserts. The query skips a publication that also has tables other than outboxes and the heartbeat table, because the change could break the subscribers of those tables.
+   * operations. The recovery changes those publications to publish only inserts. The query skips a
+   * publication that also has tables other than outboxes and the heartbeat table, because the
+   * change could break the subscribers of those tables.
    */
   private static final String WRONG_OPERATIONS =
       """
@@ -37,7 +41,10 @@ final class Procedure {
       """;
 
   /**
-   * Records a change of the publication as a possible gap. The statement also clears the column {@code publication_entry}, which holds the last known state of the publication. The connector detects changes by comparing the publication with that column. Clearing the column keeps the connector from reporting the same change again after the repair.
+   * Records a change of the publication as a possible gap. The statement also clears the column
+   * {@code publication_entry}, which holds the last known state of the publication. The connector
+   * detects changes by comparing the publication with that column. Clearing the column keeps the
+   * connector from reporting the same change again after the repair.
    */
   private static final String RECORD_CHANGE =
       """
@@ -133,7 +140,10 @@ final class Procedure {
   }
 
   /**
-   * Records a possible gap for a slot. If the slot is lost, the recorded gap omits the period in which events have safety copies, because those events can be restored. That needs the function {@code outbox_record_gap}, which exists from schema version V21 on. In all other cases, {@code outbox_note_gap} records the whole gap.
+   * Records a possible gap for a slot. If the slot is lost, the recorded gap omits the period in
+   * which events have safety copies, because those events can be restored. That needs the function
+   * {@code outbox_record_gap}, which exists from schema version V21 on. In all other cases, {@code
+   * outbox_note_gap} records the whole gap.
    */
   private void recordGap(String slot, String reason) throws SQLException {
     boolean mayHaveCopies = database.holds(IS_LOST_WITH_COPIES, slot);
@@ -186,7 +196,9 @@ final class Procedure {
 
   /**
    * Plans to repair the existing publications and slots, and then to create the missing ones. The
-   * repairs of all outboxes come first, because several outboxes can share a publication. If a missing publication were created right after the repair of one outbox, the repair of the next outbox could not see that the publication had been missing.
+   * repairs of all outboxes come first, because several outboxes can share a publication. If a
+   * missing publication were created right after the repair of one outbox, the repair of the next
+   * outbox could not see that the publication had been missing.
    */
   private void planRepairs(List<Diagnosis> diagnoses) throws SQLException {
     Set<String> checked = new HashSet<>();
@@ -223,7 +235,9 @@ final class Procedure {
     try {
       Sql.run(context, Sql.files(table, files));
     } finally {
-      // Check again that the connectors are stopped. If a connector has restarted, the SQL files may have failed because the slot is in use again. This check then throws, so that the user sees the restart as the cause instead of the SQL error.
+      // Check again that the connectors are stopped. If a connector has restarted, the SQL files
+      // may have failed because the slot is in use again. This check then throws, so that the user
+      // sees the restart as the cause instead of the SQL error.
       toReset.forEach(control::requireStopped);
     }
   }

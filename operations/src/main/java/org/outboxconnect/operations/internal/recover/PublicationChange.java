@@ -18,14 +18,21 @@ import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.internal.OutboxProblem;
 
 /**
- * Replaces a publication whose name no connector can use, such as a name with capitals. Simply renaming the publication would lose the events in the slot, because PostgreSQL decodes each change with the publication names that applied when the change was written. This class therefore first copies the slot's undelivered events into the outbox table and drops the slot. It then creates a publication with the new name.
+ * Replaces a publication whose name no connector can use, such as a name with capitals. Simply
+ * renaming the publication would lose the events in the slot, because PostgreSQL decodes each
+ * change with the publication names that applied when the change was written. This class therefore
+ * first copies the slot's undelivered events into the outbox table and drops the slot. It then
+ * creates a publication with the new name.
  */
 final class PublicationChange {
 
   private static final String KEY = "publication.name";
 
   /**
-   * Finds those of the given publications that do not belong to an outbox. A publication belongs to an outbox if it contains a table named {@code outbox_heartbeat}, and is not defined {@code FOR ALL TABLES}. The heartbeat table can be in any schema, because installations in several schemas can share a publication.
+   * Finds those of the given publications that do not belong to an outbox. A publication belongs to
+   * an outbox if it contains a table named {@code outbox_heartbeat}, and is not defined {@code FOR
+   * ALL TABLES}. The heartbeat table can be in any schema, because installations in several schemas
+   * can share a publication.
    */
   private static final String FOREIGN =
       """
@@ -68,7 +75,10 @@ final class PublicationChange {
   }
 
   /**
-   * Rejects the option {@code --publication} of {@code outboxctl recover}. This method is called when all publication names are usable, so that there is nothing to replace. It still accepts the option if an outbox already has the given name, so that the user can repeat an interrupted command.
+   * Rejects the option {@code --publication} of {@code outboxctl recover}. This method is called
+   * when all publication names are usable, so that there is nothing to replace. It still accepts
+   * the option if an outbox already has the given name, so that the user can repeat an interrupted
+   * command.
    */
   private void requireUnchanged(List<Diagnosis> diagnoses) {
     if (newName != null
@@ -115,7 +125,10 @@ final class PublicationChange {
     return !name.contains("${") && !Outbox.isUsablePublication(name);
   }
 
-  /** Plans to save the undelivered events of the slots, to drop the slots, and to create the new publication. The caller must then plan to recreate the slots. */
+  /**
+   * Plans to save the undelivered events of the slots, to drop the slots, and to create the new
+   * publication. The caller must then plan to recreate the slots.
+   */
   void planOutboxes(Plan plan) {
     if (moved.isEmpty()) {
       return;
@@ -132,7 +145,8 @@ final class PublicationChange {
   }
 
   /**
-   * Registers and creates the new publication. All outboxes that share the slot are updated in one transaction, so that a failure cannot leave some of them with the previous publication name.
+   * Registers and creates the new publication. All outboxes that share the slot are updated in one
+   * transaction, so that a failure cannot leave some of them with the previous publication name.
    */
   private void register() throws SQLException {
     List<String> statements = new ArrayList<>(List.of("BEGIN"));
@@ -147,7 +161,8 @@ final class PublicationChange {
   }
 
   /**
-   * Plans to set the new publication name in the stopped connectors. These steps must follow the creation of the new slot, because Connect validates the changed settings against that slot.
+   * Plans to set the new publication name in the stopped connectors. These steps must follow the
+   * creation of the new slot, because Connect validates the changed settings against that slot.
    */
   void planConnectors(Plan plan, List<Diagnosis> diagnoses) {
     Map<String, Map<String, String>> configs = new LinkedHashMap<>();

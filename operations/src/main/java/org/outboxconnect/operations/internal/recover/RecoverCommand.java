@@ -55,13 +55,19 @@ public final class RecoverCommand extends Subcommand {
       WHERE outbox_table = ?::regclass HAVING count(until) = count(*)
       """;
 
-  /** Reads how many safety copies have been restored on this database connection. From schema version V25 on, the SQL functions keep that count in the setting {@code outbox.restored_copies}. */
+  /**
+   * Reads how many safety copies have been restored on this database connection. From schema
+   * version V25 on, the SQL functions keep that count in the setting {@code
+   * outbox.restored_copies}.
+   */
   private static final String RESTORED_COPIES =
       "SELECT coalesce(nullif(current_setting('outbox.restored_copies', true), '')::bigint, 0)";
 
   /**
    * Makes the server check regularly that this client is still connected. Without that check, the
-   * server would keep restoring safety copies after this command was interrupted. PostgreSQL on Windows does not support the check and rejects the setting, so the statement ignores that error.
+   * server would keep restoring safety copies after this command was interrupted. PostgreSQL on
+   * Windows does not support the check and rejects the setting, so the statement ignores that
+   * error.
    */
   private static final String END_WITH_CLIENT =
       "DO $$ BEGIN SET client_connection_check_interval = 200; EXCEPTION WHEN invalid_parameter_value THEN NULL; END $$";
@@ -104,7 +110,8 @@ public final class RecoverCommand extends Subcommand {
   /**
    * The state of one outbox after the recovery.
    *
-   * @param possibleGap the reason why {@code TRANSIENT} events may have been lost; null if no possible gap is recorded
+   * @param possibleGap the reason why {@code TRANSIENT} events may have been lost; null if no
+   *     possible gap is recorded
    * @param deliveredUntil a time before which all events were delivered, if it is known
    */
   record Result(
@@ -137,7 +144,9 @@ public final class RecoverCommand extends Subcommand {
       checkPreconditions(context, diagnosis);
       String until = database.text(LAST_DELIVERY, diagnosis.outbox.table());
       // Remember the time of the last acknowledged heartbeat, which is the start of the possible
-      // gap. The report needs this time if the schema version is below V12, because those versions do not store the start of a gap. The time must be read before the repair. After the repair, new heartbeats are acknowledged, and their times say nothing about the gap.
+      // gap. The report needs this time if the schema version is below V12, because those versions
+      // do not store the start of a gap. The time must be read before the repair. After the repair,
+      // new heartbeats are acknowledged, and their times say nothing about the gap.
       if (until != null
           && !diagnosis.gaps.isEmpty()
           && Outbox.isUsablePublication(diagnosis.outbox.publication())) {
@@ -309,7 +318,10 @@ public final class RecoverCommand extends Subcommand {
   }
 
   /**
-   * Fails unless every connector that is known to read these outboxes is running. If a repair has been applied, this method first waits for the connectors to run. A failed connector can still recover, because {@code OutboxCdcSource} restarts a failed task by itself once its checks of the database pass.
+   * Fails unless every connector that is known to read these outboxes is running. If a repair has
+   * been applied, this method first waits for the connectors to run. A failed connector can still
+   * recover, because {@code OutboxCdcSource} restarts a failed task by itself once its checks of
+   * the database pass.
    */
   private static void requireRunning(Control control, List<Diagnosis> diagnoses, boolean applied)
       throws Exception {

@@ -15,7 +15,10 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Json;
 import org.outboxconnect.relay.RelayHealth;
 
-/** Serves the HTTP health checks {@code /health/live} and {@code /health/ready} for the command {@code outboxctl relay}. */
+/**
+ * Serves the HTTP health checks {@code /health/live} and {@code /health/ready} for the command
+ * {@code outboxctl relay}.
+ */
 final class HealthEndpoint implements AutoCloseable {
 
   private static final Pattern ADDRESS = Pattern.compile("(.+):(\\d{1,5})");

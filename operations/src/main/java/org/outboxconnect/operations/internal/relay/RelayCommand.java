@@ -69,7 +69,8 @@ public final class RelayCommand extends Subcommand {
   }
 
   /**
-   * Turns on the log output, which the other commands leave off. Logger settings that the user has given as system properties, with {@code -D}, take precedence over the defaults in this method.
+   * Turns on the log output, which the other commands leave off. Logger settings that the user has
+   * given as system properties, with {@code -D}, take precedence over the defaults in this method.
    */
   private static void enableLog() {
     Map.of(

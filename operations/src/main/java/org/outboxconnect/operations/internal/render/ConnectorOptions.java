@@ -25,7 +25,9 @@ public final class ConnectorOptions {
   public static final String PASSWORD = "database.password";
 
   /**
-   * The name of the connector setting that holds the URL of a database other than PostgreSQL. For such a database, this setting replaces the settings for the host, the port and the database name.
+   * The name of the connector setting that holds the URL of a database other than PostgreSQL. For
+   * such a database, this setting replaces the settings for the host, the port and the database
+   * name.
    */
   static final String URL = "database.url";
 
@@ -37,7 +39,9 @@ public final class ConnectorOptions {
   public static final String AGGREGATE_TYPE = "${aggregate_type}";
 
   /**
-   * Maps each connector setting that {@code --set} may not change to the option that the user must give instead. These settings have their own options, because the command has to keep other settings, or objects in the database, consistent with them.
+   * Maps each connector setting that {@code --set} may not change to the option that the user must
+   * give instead. These settings have their own options, because the command has to keep other
+   * settings, or objects in the database, consistent with them.
    */
   private static final Map<String, String> OPTION_OF_KEY =
       Map.of(
@@ -193,7 +197,9 @@ public final class ConnectorOptions {
   }
 
   private void checkTopicPattern() {
-    // Check that the pattern yields a valid topic name. This also catches a pattern that the user has put in double quotes instead of single quotes. The shell then treats the placeholder as an unset variable, and expands "shop.${aggregate_type}" to "shop.".
+    // Check that the pattern yields a valid topic name. This also catches a pattern that the user
+    // has put in double quotes instead of single quotes. The shell then treats the placeholder as
+    // an unset variable, and expands "shop.${aggregate_type}" to "shop.".
     if (topicPattern != null
         && !topicPattern.replace(AGGREGATE_TYPE, "a").matches("\\w([\\w.-]{0,247}[A-Za-z0-9])?")) {
       throw CommandException.usage(
@@ -218,7 +224,9 @@ public final class ConnectorOptions {
   }
 
   /**
-   * Returns a copy of {@code defaults} with the slot name, publication name and number of shards that the options give. The argument is an outbox that has no slot yet. The copy keeps each value that the options do not give.
+   * Returns a copy of {@code defaults} with the slot name, publication name and number of shards
+   * that the options give. The argument is an outbox that has no slot yet. The copy keeps each
+   * value that the options do not give.
    */
   public Outbox names(Outbox defaults) {
     boolean named = name != null && relay != Relay.POLLING;
@@ -242,19 +250,29 @@ public final class ConnectorOptions {
     return settings.containsKey(key);
   }
 
-  /** Whether the connector needs no database password. That is the case if {@code --set} configures an authentication plugin for the JDBC driver, or removes the password by giving it an empty value. */
+  /**
+   * Whether the connector needs no database password. That is the case if {@code --set} configures
+   * an authentication plugin for the JDBC driver, or removes the password by giving it an empty
+   * value.
+   */
   public boolean needsNoPassword() {
     return hasAuthenticationPlugin(settings) || "".equals(settings.get(PASSWORD));
   }
 
-  /** Whether a connector with these settings gets its database password from an authentication plugin of the JDBC driver. */
+  /**
+   * Whether a connector with these settings gets its database password from an authentication
+   * plugin of the JDBC driver.
+   */
   public static boolean hasAuthenticationPlugin(Map<String, String> config) {
     return !config.getOrDefault("driver.authenticationPluginClassName", "").isEmpty();
   }
 
   /** Applies {@code --set} and {@code --explicit-topics}. */
   public void applySettings(Map<String, String> config) {
-    // If --set gives an empty value, remove the setting. The exception is an existing setting explicit.topics, which lists the topics that writers may name for an event. That setting is kept with an empty value, because a connector clears its list only if the setting is empty, and not if the setting is missing.
+    // If --set gives an empty value, remove the setting. The exception is an existing setting
+    // explicit.topics, which lists the topics that writers may name for an event. That setting is
+    // kept with an empty value, because a connector clears its list only if the setting is empty,
+    // and not if the setting is missing.
     settings.forEach(
         (key, value) ->
             config.compute(
@@ -267,7 +285,10 @@ public final class ConnectorOptions {
   }
 
   /**
-   * Makes a new connector fail on an invalid event if its other settings prevent it from parking events. The method does so by changing the setting {@code on.violation} from {@code park} to {@code fail}. It changes only a value that comes from the preset, and keeps a value that the user has given with {@code --set}.
+   * Makes a new connector fail on an invalid event if its other settings prevent it from parking
+   * events. The method does so by changing the setting {@code on.violation} from {@code park} to
+   * {@code fail}. It changes only a value that comes from the preset, and keeps a value that the
+   * user has given with {@code --set}.
    */
   public void failWhereParkingCannotWork(Map<String, String> config) {
     ConnectorModel connector = new ConnectorModel(config);
@@ -277,7 +298,10 @@ public final class ConnectorOptions {
     }
   }
 
-  /** Returns the connector's {@code database.*} settings for which the user has given an option, such as {@code --db-host}. */
+  /**
+   * Returns the connector's {@code database.*} settings for which the user has given an option,
+   * such as {@code --db-host}.
+   */
   public Map<String, String> databaseSettings() {
     Map<String, String> given = new LinkedHashMap<>();
     given.compute("database.hostname", (key, old) -> host);
@@ -289,9 +313,11 @@ public final class ConnectorOptions {
   }
 
   /**
-   * Builds the connector configurations. CDC needs one connector for each shard, and polling needs a single connector.
+   * Builds the connector configurations. CDC needs one connector for each shard, and polling needs
+   * a single connector.
    *
-   * @param defaults connector settings that override those of the preset. Command-line options in turn override these settings.
+   * @param defaults connector settings that override those of the preset. Command-line options in
+   *     turn override these settings.
    */
   public List<Rendered> render(
       Relay kind, String connector, Outbox names, Map<String, String> defaults) {
@@ -341,7 +367,10 @@ public final class ConnectorOptions {
         "heartbeat.action.query", (key, query) -> query.replace("'outbox'", "'" + shardSlot + "'"));
   }
 
-  /** Returns the settings that apply {@code --topic-pattern} to a new connector. The result is empty if the option is not given. */
+  /**
+   * Returns the settings that apply {@code --topic-pattern} to a new connector. The result is empty
+   * if the option is not given.
+   */
   public Map<String, String> topicSettings(Relay kind) {
     Map<String, String> given = new LinkedHashMap<>();
     if (topicPattern == null) {

@@ -9,7 +9,10 @@ import java.util.Map;
 import org.outboxconnect.operations.internal.cli.Json;
 import org.outboxconnect.operations.internal.cli.Output;
 
-/** Formats a connector's configuration as the text of a JSON file, a properties file or a Strimzi resource. */
+/**
+ * Formats a connector's configuration as the text of a JSON file, a properties file or a Strimzi
+ * resource.
+ */
 final class Formats {
 
   private static final String STRIMZI =
@@ -66,8 +69,9 @@ final class Formats {
   }
 
   /**
-   * Formats a connector as a Strimzi KafkaConnector resource. The connector's name is converted to lower case with hyphens, because Kubernetes allows no underscores or capitals in a resource name. Values are quoted as JSON strings, which
-   * are valid YAML.
+   * Formats a connector as a Strimzi KafkaConnector resource. The connector's name is converted to
+   * lower case with hyphens, because Kubernetes allows no underscores or capitals in a resource
+   * name. Values are quoted as JSON strings, which are valid YAML.
    */
   static String strimzi(Rendered connector, String cluster) {
     Map<String, String> config = new LinkedHashMap<>(connector.config());

@@ -9,7 +9,8 @@ public enum Platform {
   /** Amazon Aurora. */
   AURORA(true, "set rds.logical_replication = 1 in the cluster's parameter group and reboot"),
   /**
-   * Google Cloud SQL. Unlike for the other managed services, the generated connector configuration does not require TLS, because the Cloud SQL proxy does not accept TLS from its clients.
+   * Google Cloud SQL. Unlike for the other managed services, the generated connector configuration
+   * does not require TLS, because the Cloud SQL proxy does not accept TLS from its clients.
    */
   CLOUDSQL(false, "set the flag cloudsql.logical_decoding = on and restart"),
   /** Azure flexible server. */

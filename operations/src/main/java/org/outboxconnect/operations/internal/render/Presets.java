@@ -13,7 +13,10 @@ import java.util.Map;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Json;
 
-/** Reads the presets, which are the connector configurations of {@code connector-configs/}. They are packaged as resources in this module's jar. */
+/**
+ * Reads the presets, which are the connector configurations of {@code connector-configs/}. They are
+ * packaged as resources in this module's jar.
+ */
 public final class Presets {
 
   private static final List<String> POLLING = List.of("no-overrides");

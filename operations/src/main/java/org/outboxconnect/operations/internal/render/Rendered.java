@@ -10,7 +10,8 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Json;
 
 /**
- * A connector's name and settings, in the form that Kafka Connect's REST API accepts for creating a connector.
+ * A connector's name and settings, in the form that Kafka Connect's REST API accepts for creating a
+ * connector.
  *
  * @param config its settings, which may contain a password
  */
@@ -25,7 +26,9 @@ public record Rendered(String name, Map<String, String> config) {
 
   /**
    * Throws a usage error if a worker would reject the database name, the table or the topic prefix
-   * in the settings. It also throws if the connector's own name is unusable. That name must not start or end with whitespace, and must be usable in a URL. It must also be short enough to become part of a topic name.
+   * in the settings. It also throws if the connector's own name is unusable. That name must not
+   * start or end with whitespace, and must be usable in a URL. It must also be short enough to
+   * become part of a topic name.
    */
   public void requireUsableNames() {
     if (!name.matches("(?!\\.+$)[^/%\\\\\\p{Cntrl}]{1,200}") || !name.equals(name.trim())) {

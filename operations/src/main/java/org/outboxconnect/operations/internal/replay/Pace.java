@@ -27,7 +27,10 @@ record Pace(int rate) {
         run = replays.advance(run, batch);
         progress.advance(run.sent() - before);
         if (rate > 0) {
-          // Sleep to keep to the rate, but no longer than one batch may take at that rate. That limit matters for the first batch of a resumed replay. There, run.sent() can grow by more than one batch, because it catches up with events that were sent before the interruption.
+          // Sleep to keep to the rate, but no longer than one batch may take at that rate. That
+          // limit matters for the first batch of a resumed replay. There, run.sent() can grow by
+          // more than one batch, because it catches up with events that were sent before the
+          // interruption.
           TimeUnit.NANOSECONDS.sleep(
               TimeUnit.SECONDS.toNanos(Math.min(batch, run.sent() - before)) / rate
                   - (System.nanoTime() - start));

@@ -118,7 +118,9 @@ public final class ReplayCommand extends Subcommand {
   }
 
   /**
-   * A check that refuses the command if the relay cannot send some of the selected events. When an interrupted replay is resumed, the argument is null, and the check applies to the events of that replay.
+   * A check that refuses the command if the relay cannot send some of the selected events. When an
+   * interrupted replay is resumed, the argument is null, and the check applies to the events of
+   * that replay.
    */
   private interface Precondition {
     void require(OutboxAdmin.@Nullable Selection events) throws SQLException;

@@ -17,7 +17,10 @@ import org.outboxconnect.operations.internal.cli.Times;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 import picocli.CommandLine.Option;
 
-/** The command-line options that select the events that {@code outboxctl replay} publishes again. An event must match all of the given options. */
+/**
+ * The command-line options that select the events that {@code outboxctl replay} publishes again. An
+ * event must match all of the given options.
+ */
 final class Selection {
 
   @Option(
@@ -76,7 +79,9 @@ final class Selection {
 
   /**
    * Returns the label that identifies a replay. The label contains the options as they were typed,
-   * so a relative time in {@code --since} or {@code --until} is not converted to a timestamp. If the user repeats the command later, the label is therefore the same, and the command finds the replay that it started earlier.
+   * so a relative time in {@code --since} or {@code --until} is not converted to a timestamp. If
+   * the user repeats the command later, the label is therefore the same, and the command finds the
+   * replay that it started earlier.
    */
   String label() {
     List<String> parts = new ArrayList<>();
@@ -108,7 +113,9 @@ final class Selection {
   }
 
   /**
-   * Converts the options to a selection with absolute times. For {@code --since} and for {@code --until}, the callback {@code readings} receives a sentence that tells the user how the given time was interpreted.
+   * Converts the options to a selection with absolute times. For {@code --since} and for {@code
+   * --until}, the callback {@code readings} receives a sentence that tells the user how the given
+   * time was interpreted.
    */
   OutboxAdmin.Selection resolve(Clock clock, Consumer<String> readings) {
     if (all && !label().isEmpty()) {

@@ -9,7 +9,11 @@ import org.outboxconnect.operations.internal.cli.Output;
 import org.outboxconnect.scan.internal.DualWrite;
 import org.outboxconnect.scan.internal.Scan;
 
-/** Formats the dual writes that {@code outboxctl scan} has found as SARIF 2.1.0, the format in which code review tools read the results of static analysis. Paths are relative to the scanned directory. */
+/**
+ * Formats the dual writes that {@code outboxctl scan} has found as SARIF 2.1.0, the format in which
+ * code review tools read the results of static analysis. Paths are relative to the scanned
+ * directory.
+ */
 final class Sarif {
 
   private Sarif() {}

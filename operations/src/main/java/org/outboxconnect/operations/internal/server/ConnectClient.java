@@ -21,9 +21,9 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Json;
 
 /**
- * The client through which the commands of {@code outboxctl} call Kafka Connect's REST API. {@link RestClient} sends the
- * requests. This class parses the responses, retries a request while the Connect cluster is rebalancing, and turns a failure into an
- * error with a hint.
+ * The client through which the commands of {@code outboxctl} call Kafka Connect's REST API. {@link
+ * RestClient} sends the requests. This class parses the responses, retries a request while the
+ * Connect cluster is rebalancing, and turns a failure into an error with a hint.
  */
 public final class ConnectClient {
 
@@ -33,7 +33,8 @@ public final class ConnectClient {
   private static final int REBALANCE_RETRIES = 30;
 
   /**
-   * Matches the paths of the requests that get the short timeout, {@link #QUICK_TIMEOUT}. A worker answers these requests from memory, so a worker that takes longer is considered frozen.
+   * Matches the paths of the requests that get the short timeout, {@link #QUICK_TIMEOUT}. A worker
+   * answers these requests from memory, so a worker that takes longer is considered frozen.
    */
   private static final Pattern QUICK = Pattern.compile("/connectors\\?.*|/connectors/[^/]+/topics");
 
@@ -43,7 +44,10 @@ public final class ConnectClient {
   private final String base;
   private final @Nullable String login;
 
-  /** The HTTP status and the parsed JSON body of a response. An empty body is represented by Jackson's {@code MissingNode}. */
+  /**
+   * The HTTP status and the parsed JSON body of a response. An empty body is represented by
+   * Jackson's {@code MissingNode}.
+   */
   public record Response(int status, JsonNode body) {}
 
   /** Creates a client for the Connect worker at this URL, without connecting to the worker yet. */
@@ -77,7 +81,8 @@ public final class ConnectClient {
   }
 
   /**
-   * Returns the LSN from which a Debezium {@code PostgresConnector} would resume, or 0 if the connector has no stored offset.
+   * Returns the LSN from which a Debezium {@code PostgresConnector} would resume, or 0 if the
+   * connector has no stored offset.
    */
   public long storedLsn(Connector connector) {
     JsonNode offsets =

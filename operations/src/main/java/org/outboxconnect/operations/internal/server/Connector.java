@@ -17,12 +17,16 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 /**
  * A deployed connector.
  *
- * @param model the connector's settings, which may contain secrets. References to config providers are not resolved.
+ * @param model the connector's settings, which may contain secrets. References to config providers
+ *     are not resolved.
  * @param status the response of {@code /connectors/NAME/status}
  */
 public record Connector(String name, ConnectorModel model, JsonNode status) {
 
-  /** The class name of the Kafka Connect converter that a connector needs to publish binary payloads and tombstones. The outbox stores such payloads as text, which this converter decodes. */
+  /**
+   * The class name of the Kafka Connect converter that a connector needs to publish binary payloads
+   * and tombstones. The outbox stores such payloads as text, which this converter decodes.
+   */
   public static final String CONVERTER = "org.outboxconnect.connect.OutboxConverter";
 
   static Connector read(String name, JsonNode expanded) {
@@ -37,9 +41,13 @@ public record Connector(String name, ConnectorModel model, JsonNode status) {
   }
 
   /**
-   * Selects the connectors that relay an outbox. It prefers the connectors whose settings literally contain the host, port and database of {@code url}. If there is no such connector, it returns the connectors that might still connect to this database. Their settings can use config provider references, or another name for the same host.
+   * Selects the connectors that relay an outbox. It prefers the connectors whose settings literally
+   * contain the host, port and database of {@code url}. If there is no such connector, it returns
+   * the connectors that might still connect to this database. Their settings can use config
+   * provider references, or another name for the same host.
    *
-   * @throws CommandException if no connector matches the URL literally, and several of the possible connectors have the same slot name
+   * @throws CommandException if no connector matches the URL literally, and several of the possible
+   *     connectors have the same slot name
    */
   public static List<Connector> relaying(Outbox outbox, DatabaseUrl url, List<Connector> all) {
     List<Connector> possible = all.stream().filter(each -> each.mayRelay(outbox, url)).toList();
@@ -76,7 +84,8 @@ public record Connector(String name, ConnectorModel model, JsonNode status) {
   }
 
   /**
-   * Whether the connector has this name, with or without a shard suffix. For example, the name {@code outbox} also matches the connector {@code outbox_2_0}, which is shard 0 of 2.
+   * Whether the connector has this name, with or without a shard suffix. For example, the name
+   * {@code outbox} also matches the connector {@code outbox_2_0}, which is shard 0 of 2.
    */
   public boolean hasName(String given) {
     return name.matches(Pattern.quote(given) + "([_-]\\d+[_-]\\d+)?");
@@ -96,8 +105,9 @@ public record Connector(String name, ConnectorModel model, JsonNode status) {
   }
 
   /**
-   * Returns RUNNING if the connector and all its tasks run. Returns FAILED if the connector or any task has failed. In all other cases, it returns the first of their states that is not RUNNING. A running
-   * connector without tasks counts as UNASSIGNED.
+   * Returns RUNNING if the connector and all its tasks run. Returns FAILED if the connector or any
+   * task has failed. In all other cases, it returns the first of their states that is not RUNNING.
+   * A running connector without tasks counts as UNASSIGNED.
    */
   public String state() {
     List<String> states =

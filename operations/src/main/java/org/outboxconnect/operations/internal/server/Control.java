@@ -44,7 +44,8 @@ public record Control(Context context, Duration timeout) {
 
   /**
    * Returns the status of a connector. If its state is FAILED, this method first waits up to {@code
-   * patience} for the state to change. The reason is that, after a restart, Connect keeps reporting the old failure until a new task has started.
+   * patience} for the state to change. The reason is that, after a restart, Connect keeps reporting
+   * the old failure until a new task has started.
    */
   public Connector statusAfterRestart(String name, Duration patience) throws Exception {
     Connector status = status(name);
@@ -62,7 +63,10 @@ public record Control(Context context, Duration timeout) {
     requireStopped(name);
   }
 
-  /** Refuses the command unless the connector is stopped. Another program, such as the Strimzi operator, can restart a connector that the command has stopped. */
+  /**
+   * Refuses the command unless the connector is stopped. Another program, such as the Strimzi
+   * operator, can restart a connector that the command has stopped.
+   */
   public void requireStopped(String name) {
     if (!isStopped(name)) {
       throw CommandException.refused(
@@ -79,7 +83,9 @@ public record Control(Context context, Duration timeout) {
   /** Deletes the offsets of a stopped connector. */
   public void deleteOffsets(String name) throws Exception {
     String path = ConnectorModel.path(name) + "/offsets";
-    // Retry the deletion, because the worker can reject it shortly after the stop. Stopping a connector writes an empty task list to Connect's config topic, and the worker accepts the deletion only after it has read that list.
+    // Retry the deletion, because the worker can reject it shortly after the stop. Stopping a
+    // connector writes an empty task list to Connect's config topic, and the worker accepts the
+    // deletion only after it has read that list.
     boolean deleted =
         await(
             () -> {
@@ -96,7 +102,10 @@ public record Control(Context context, Duration timeout) {
     context.connect().call("PUT", ConnectorModel.path(name) + "/resume", null);
   }
 
-  /** Returns the error to report for a connector that is not running. If the connector has failed, the message includes the most useful line of its stack trace. */
+  /**
+   * Returns the error to report for a connector that is not running. If the connector has failed,
+   * the message includes the most useful line of its stack trace.
+   */
   public CommandException notRunning(Connector connector) {
     if (connector.state().matches("STOPPED|PAUSED")) {
       return CommandException.refused(

@@ -8,7 +8,9 @@ import java.util.stream.Collectors;
 
 /**
  * A login role that can read all of the user's tables, so that a backup may run {@code pg_dump} as
- * that role. In this class, "our tables" are the tables that Outbox Connect has created, and "the user's tables" are all others. A single one of our tables that the role cannot read makes the whole dump fail.
+ * that role. In this class, "our tables" are the tables that Outbox Connect has created, and "the
+ * user's tables" are all others. A single one of our tables that the role cannot read makes the
+ * whole dump fail.
  *
  * @param name the role's name, quoted for SQL
  * @param unreadable those of our tables and sequences that the role cannot read
@@ -23,7 +25,9 @@ public record DumpRole(String name, boolean ownsDatabase, List<Relation> unreada
   public record Relation(String schema, String name) {}
 
   /**
-   * Finds the login roles that can read all of the user's tables. For each role, the query also lists those of our tables and sequences that the role cannot read. If the user has no tables, every role would qualify, so the query then returns only the database's owner.
+   * Finds the login roles that can read all of the user's tables. For each role, the query also
+   * lists those of our tables and sequences that the role cannot read. If the user has no tables,
+   * every role would qualify, so the query then returns only the database's owner.
    */
   private static final String ALL =
       """
@@ -83,8 +87,9 @@ public record DumpRole(String name, boolean ownsDatabase, List<Relation> unreada
   }
 
   /**
-   * Returns a warning that the role's dump will fail once the current {@code outboxctl} command has finished, because the role will then lack access to our tables in the given schema. The warning includes the grant that
-   * repairs the dump.
+   * Returns a warning that the role's dump will fail once the current {@code outboxctl} command has
+   * finished, because the role will then lack access to our tables in the given schema. The warning
+   * includes the grant that repairs the dump.
    */
   public String warningOfNew(String schema) {
     return "Role %s can dump this database, but its pg_dump will fail at our tables in schema %s, until it gets a grant on them. %s"

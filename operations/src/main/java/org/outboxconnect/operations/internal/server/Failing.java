@@ -17,9 +17,10 @@ import org.outboxconnect.storeadmin.InboxAdmin;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 
 /**
- * Selects those of the monitor's diagnoses that make the commands {@code outboxctl status} and {@code outboxctl doctor} exit with 1. Users'
- * scripts depend on that exit code, so the selection must stay stable. The commands get the
- * monitor's other diagnoses from {@link MonitorView}, and print them only as advice.
+ * Selects those of the monitor's diagnoses that make the commands {@code outboxctl status} and
+ * {@code outboxctl doctor} exit with 1. Users' scripts depend on that exit code, so the selection
+ * must stay stable. The commands get the monitor's other diagnoses from {@link MonitorView}, and
+ * print them only as advice.
  */
 public final class Failing {
 
@@ -28,7 +29,8 @@ public final class Failing {
   /**
    * Returns the findings for one outbox.
    *
-   * @param maxDelay the longest delay of the relay that does not cause a finding, or null to use the monitor's default threshold
+   * @param maxDelay the longest delay of the relay that does not cause a finding, or null to use
+   *     the monitor's default threshold
    */
   public static List<Finding> of(
       String outbox, OutboxAdmin.Status status, @Nullable Duration maxDelay) {
@@ -73,8 +75,8 @@ public final class Failing {
   }
 
   /**
-   * Returns a finding for the relay's last publish error, if that error may be the reason why events are waiting. Only the command {@code status}
-   * reports this finding.
+   * Returns a finding for the relay's last publish error, if that error may be the reason why
+   * events are waiting. Only the command {@code status} reports this finding.
    */
   public static Optional<Finding> blockingError(String outbox, OutboxAdmin.Status status) {
     return new StatusRules(StoreStatus.of(outbox, status))

@@ -56,7 +56,11 @@ public final class InboxOptions {
     return Times.duration("--inbox-keep", keep);
   }
 
-  /** Builds the pruner that deletes old inbox rows. The pruner needs each consumer's topics, to check whether Kafka could still redeliver old records. The result is therefore empty if neither the inbox nor {@code --inbox-source} names the topics of any consumer. */
+  /**
+   * Builds the pruner that deletes old inbox rows. The pruner needs each consumer's topics, to
+   * check whether Kafka could still redeliver old records. The result is therefore empty if neither
+   * the inbox nor {@code --inbox-source} names the topics of any consumer.
+   */
   public Optional<InboxPruner> pruner(Context context) {
     Map<String, InboxSource> sources = sources(context);
     if (sources.isEmpty()) {

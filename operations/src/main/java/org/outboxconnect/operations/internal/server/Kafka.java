@@ -26,7 +26,10 @@ public final class Kafka implements AutoCloseable {
   private final @Nullable Path commandConfig;
   private @Nullable Admin admin;
 
-  /** Reads the Kafka client properties from the file {@code commandConfig}, if a file is given. {@code bootstrapServers} overrides the brokers in that file. */
+  /**
+   * Reads the Kafka client properties from the file {@code commandConfig}, if a file is given.
+   * {@code bootstrapServers} overrides the brokers in that file.
+   */
   public Kafka(@Nullable String bootstrapServers, @Nullable Path commandConfig) {
     this.commandConfig = commandConfig;
     settings.put("client.id", "outboxctl");
@@ -57,7 +60,10 @@ public final class Kafka implements AutoCloseable {
     return Map.copyOf(settings);
   }
 
-  /** Returns the command-line options that make Kafka's own tools, such as {@code kafka-topics.sh}, connect with the same brokers and properties file as this command. */
+  /**
+   * Returns the command-line options that make Kafka's own tools, such as {@code kafka-topics.sh},
+   * connect with the same brokers and properties file as this command.
+   */
   public String toolOptions() {
     return "--bootstrap-server "
         + TerminalText.shellWord(String.valueOf(settings.get("bootstrap.servers")))
@@ -66,7 +72,10 @@ public final class Kafka implements AutoCloseable {
             : " --command-config " + TerminalText.shellWord(commandConfig.toString()));
   }
 
-  /** Returns the admin client that all callers share. Callers must not close the client, because {@link #close} does that. */
+  /**
+   * Returns the admin client that all callers share. Callers must not close the client, because
+   * {@link #close} does that.
+   */
   public Admin admin() {
     if (admin == null) {
       admin = create(() -> Admin.create(settings));
@@ -74,7 +83,10 @@ public final class Kafka implements AutoCloseable {
     return admin;
   }
 
-  /** Creates a consumer that reads only committed records. The consumer joins no group and creates no topic. */
+  /**
+   * Creates a consumer that reads only committed records. The consumer joins no group and creates
+   * no topic.
+   */
   public Consumer<byte[], byte[]> consumer(Map<String, Object> overrides) {
     Map<String, Object> all = new HashMap<>(settings);
     all.remove("group.id");

@@ -21,13 +21,16 @@ import org.outboxconnect.storeadmin.Finding;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * Applies the monitor's rules to the database once, and provides the findings that the monitor would report. The commands {@code outboxctl status} and {@code outboxctl doctor} print these findings. An operator who has received an alert from the monitor therefore finds the same condition in the output of those commands.
+ * Applies the monitor's rules to the database once, and provides the findings that the monitor
+ * would report. The commands {@code outboxctl status} and {@code outboxctl doctor} print these
+ * findings. An operator who has received an alert from the monitor therefore finds the same
+ * condition in the output of those commands.
  */
 public final class MonitorView {
 
   /**
-   * The note with which the commands tell the user that they have not checked the monitor's rules for trends. The commands
-   * poll only once, so they lack the history that those rules need.
+   * The note with which the commands tell the user that they have not checked the monitor's rules
+   * for trends. The commands poll only once, so they lack the history that those rules need.
    */
   public static final String TRENDS =
       "Trends, such as a slot that is filling up: only the monitor has their history.";
@@ -38,13 +41,18 @@ public final class MonitorView {
     this.checkup = checkup;
   }
 
-  /** Polls the database once. If the poll fails, this method does not throw, and {@link #failure} returns the reason. */
+  /**
+   * Polls the database once. If the poll fails, this method does not throw, and {@link #failure}
+   * returns the reason.
+   */
   public static MonitorView of(Context context) {
     return of(context, List.of());
   }
 
   /**
-   * Polls the database once, like {@link #of(Context)}. The given connectors are needed for the one-table setup, which has no registry. Their settings show from which slot the events of such an outbox table are read.
+   * Polls the database once, like {@link #of(Context)}. The given connectors are needed for the
+   * one-table setup, which has no registry. Their settings show from which slot the events of such
+   * an outbox table are read.
    */
   public static MonitorView of(Context context, List<Connector> connectors) {
     Map<String, Capture> captures = new HashMap<>();
@@ -76,7 +84,10 @@ public final class MonitorView {
         : url;
   }
 
-  /** Returns the reason why the poll of the database failed, or an empty string if the poll succeeded. */
+  /**
+   * Returns the reason why the poll of the database failed, or an empty string if the poll
+   * succeeded.
+   */
   public String failure() {
     return checkup.value().isPresent() ? "" : checkup.explanation();
   }
@@ -148,7 +159,9 @@ public final class MonitorView {
   }
 
   /**
-   * Whether the command's own findings already include this kind of finding, or a finding that is its cause. Once the command has reported why an outbox delivers nothing, further findings about the effects would only distract.
+   * Whether the command's own findings already include this kind of finding, or a finding that is
+   * its cause. Once the command has reported why an outbox delivers nothing, further findings about
+   * the effects would only distract.
    */
   private boolean isReported(FindingKind kind, OutboxSample outbox, Collection<Finding> reported) {
     for (Finding own : reported) {
@@ -164,7 +177,11 @@ public final class MonitorView {
     return false;
   }
 
-  /** Whether the subject of a finding, which is a slot or a connector, is known to belong to this outbox. That is the case if the database has no other outbox, or if the subject is one of this outbox's slots. */
+  /**
+   * Whether the subject of a finding, which is a slot or a connector, is known to belong to this
+   * outbox. That is the case if the database has no other outbox, or if the subject is one of this
+   * outbox's slots.
+   */
   private boolean belongsTo(OutboxSample outbox, String subject) {
     return outboxes(any -> true).size() == 1
         || outbox.slots().stream().anyMatch(slot -> subject.equals("slot " + slot));

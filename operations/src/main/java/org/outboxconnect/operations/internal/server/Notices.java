@@ -15,7 +15,8 @@ import org.postgresql.util.PSQLWarning;
 import org.postgresql.util.ServerErrorMessage;
 
 /**
- * Reports the notices and warnings that PostgreSQL sends for one SQL statement. They are reported while the statement is still running, because a statement can take minutes.
+ * Reports the notices and warnings that PostgreSQL sends for one SQL statement. They are reported
+ * while the statement is still running, because a statement can take minutes.
  */
 final class Notices {
 
@@ -31,7 +32,9 @@ final class Notices {
   }
 
   /**
-   * Executes the statement, and reports its new notices and warnings every second. A second thread does the reporting. That works because the JDBC driver lets another thread read the warnings that have arrived so far.
+   * Executes the statement, and reports its new notices and warnings every second. A second thread
+   * does the reporting. That works because the JDBC driver lets another thread read the warnings
+   * that have arrived so far.
    */
   void execute(String sql) throws SQLException {
     ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
@@ -64,7 +67,8 @@ final class Notices {
   }
 
   /**
-   * Reports a message only if our own PL/pgSQL code has raised it. PostgreSQL's own notices are dropped, because they merely say that an object already exists.
+   * Reports a message only if our own PL/pgSQL code has raised it. PostgreSQL's own notices are
+   * dropped, because they merely say that an object already exists.
    */
   private void report(ServerErrorMessage message) {
     String text =

@@ -14,12 +14,17 @@ import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.schema.internal.RelayInstance;
 
 /**
- * The names and the state of an outbox. An instance describes either an existing outbox that {@link Registry} has read, or an outbox that a command is about to create.
+ * The names and the state of an outbox. An instance describes either an existing outbox that {@link
+ * Registry} has read, or an outbox that a command is about to create.
  *
  * @param table the table's name with its schema, quoted for SQL
- * @param plainName the table's name in the form {@code schema.table} without quotes, which is the form that Debezium's table filters match
- * @param relay the kind of relay that the registry records: {@code cdc}, {@code polling}, {@code switching} if relays of both kinds have registered, or {@code unknown} if no relay has registered
- * @param slot the slot's name without the shard suffix. The suffix is, for example, {@code _2_0} for shard 0 of 2. The name in {@code publication} also omits that suffix.
+ * @param plainName the table's name in the form {@code schema.table} without quotes, which is the
+ *     form that Debezium's table filters match
+ * @param relay the kind of relay that the registry records: {@code cdc}, {@code polling}, {@code
+ *     switching} if relays of both kinds have registered, or {@code unknown} if no relay has
+ *     registered
+ * @param slot the slot's name without the shard suffix. The suffix is, for example, {@code _2_0}
+ *     for shard 0 of 2. The name in {@code publication} also omits that suffix.
  * @param publishedShards how many of the shards' publications contain the table
  * @param hadSlot whether writers have relied on a slot, so that events may have been lost if the
  *     slot is missing
@@ -45,7 +50,9 @@ public record Outbox(
       "; if it had a connector before, add that one's options, such as --topic-pattern, --preset and --set";
 
   /**
-   * Tells whether an outbox accepts binary payloads. The query repeats the logic of the SQL function {@code outbox_accepts_binary} instead of calling it, because only the outbox's owner role may call that function.
+   * Tells whether an outbox accepts binary payloads. The query repeats the logic of the SQL
+   * function {@code outbox_accepts_binary} instead of calling it, because only the outbox's owner
+   * role may call that function.
    */
   private static final String ACCEPTS_BINARY =
       """
@@ -54,7 +61,10 @@ public record Outbox(
       FROM outbox_registry WHERE outbox_table = ?::regclass
       """;
 
-  /** Describes an outbox that does not exist yet. Its slot and its publication have the default name {@code outbox}. */
+  /**
+   * Describes an outbox that does not exist yet. Its slot and its publication have the default name
+   * {@code outbox}.
+   */
   public static Outbox unregistered(String table) {
     return new Outbox(table, table, "unknown", "outbox", "outbox", 1, 0, false, false, false);
   }
@@ -104,7 +114,9 @@ public record Outbox(
   }
 
   /**
-   * Whether a connector can read a publication with this name. Debezium sends the name without quotes, so the server folds it to lower case, splits it at commas and truncates it to 63 bytes. A name is usable only if none of these steps changes it.
+   * Whether a connector can read a publication with this name. Debezium sends the name without
+   * quotes, so the server folds it to lower case, splits it at commas and truncates it to 63 bytes.
+   * A name is usable only if none of these steps changes it.
    */
   public static boolean isUsablePublication(String name) {
     return name.matches("[^A-Z\\s,'\"\\\\]+") && name.getBytes(UTF_8).length <= 63;
@@ -160,25 +172,36 @@ public record Outbox(
   }
 
   /**
-   * Whether the outbox uses or has used a slot. That is the case if writers have relied on a slot, or if one of the outbox's publications contains its table. The names in {@code slot} and {@code publication} prove nothing, because even an outbox that never uses a slot has default names there.
+   * Whether the outbox uses or has used a slot. That is the case if writers have relied on a slot,
+   * or if one of the outbox's publications contains its table. The names in {@code slot} and {@code
+   * publication} prove nothing, because even an outbox that never uses a slot has default names
+   * there.
    */
   public boolean usesSlot() {
     return hadSlot || publishedShards > 0;
   }
 
-  /** Whether the outbox's events are currently delivered through a slot. Unlike {@link #usesSlot}, this ignores a slot that the outbox used only in the past. */
+  /**
+   * Whether the outbox's events are currently delivered through a slot. Unlike {@link #usesSlot},
+   * this ignores a slot that the outbox used only in the past.
+   */
   public boolean needsSlot() {
     return relay.equals("cdc") || (publishedShards > 0 && !isPolled());
   }
 
   /**
-   * Whether the outbox has a relay or a slot. An outbox can be unused, because the schema migrations always create the default table {@code outbox}, even if the services write only to other outboxes.
+   * Whether the outbox has a relay or a slot. An outbox can be unused, because the schema
+   * migrations always create the default table {@code outbox}, even if the services write only to
+   * other outboxes.
    */
   public boolean isInUse() {
     return usesSlot() || !relay.equals("unknown");
   }
 
-  /** Returns the names of the outbox's slots that exist in this database and meet an SQL condition on {@code pg_replication_slots}. */
+  /**
+   * Returns the names of the outbox's slots that exist in this database and meet an SQL condition
+   * on {@code pg_replication_slots}.
+   */
   public List<String> slots(PostgresDatabase database, String condition) throws SQLException {
     return database.query(
         "SELECT slot_name FROM pg_replication_slots WHERE database = current_database() AND slot_name = ANY (?::name[]) AND "
@@ -188,7 +211,9 @@ public record Outbox(
   }
 
   /**
-   * Returns the name of another database on this server to which the outbox's slot belongs, or null if there is no such database. This detects a database that was created as a copy of another. The copy's registry still names the slot, but the slot belongs to the original database.
+   * Returns the name of another database on this server to which the outbox's slot belongs, or null
+   * if there is no such database. This detects a database that was created as a copy of another.
+   * The copy's registry still names the slot, but the slot belongs to the original database.
    */
   public @Nullable String original(PostgresDatabase database) throws SQLException {
     return !usesSlot() || isPolled() || !slots(database, "true").isEmpty()
@@ -221,7 +246,10 @@ public record Outbox(
         .anyMatch(RelayInstance::isEmbedded);
   }
 
-  /** Whether the outbox has had a slot, and that slot or its publication has stopped working. This includes a retired slot, which is a slot that has been given up on purpose. */
+  /**
+   * Whether the outbox has had a slot, and that slot or its publication has stopped working. This
+   * includes a retired slot, which is a slot that has been given up on purpose.
+   */
   public boolean needsRecovery(PostgresDatabase database) throws SQLException {
     return hadSlot
         && (retired
@@ -234,20 +262,28 @@ public record Outbox(
     return database.holds(ACCEPTS_BINARY, slots().toArray(String[]::new), table);
   }
 
-  /** Returns the SQL statement that enters this outbox in the registry. If the outbox is already registered, the statement changes its registered slot and publication names. */
+  /**
+   * Returns the SQL statement that enters this outbox in the registry. If the outbox is already
+   * registered, the statement changes its registered slot and publication names.
+   */
   public String registration() {
     return "SELECT outbox_create(name[1], name[2], %s::text, %s::text, %d) FROM parse_ident(%s) AS name;"
         .formatted(Sql.literal(slot), Sql.literal(publication), shards, Sql.literal(table));
   }
 
-  /** Returns the SQL statement with which an operator clears the possible gap of an outbox. The statement names the function's schema, so that it works with any search path. */
+  /**
+   * Returns the SQL statement with which an operator clears the possible gap of an outbox. The
+   * statement names the function's schema, so that it works with any search path.
+   */
   public static String clearGap(PostgresDatabase database, String table) throws SQLException {
     return "SELECT %s.outbox_clear_gap(%s)".formatted(Registry.home(database), Sql.literal(table));
   }
 
   /**
    * Returns the option {@code --name} with which {@code outboxctl install} recreates this outbox's
-   * connector. The option's value is the slot's name, because that command gives the connector and the slot the same name. The result is empty if the outbox is polled, or if its slot has the default name.
+   * connector. The option's value is the slot's name, because that command gives the connector and
+   * the slot the same name. The result is empty if the outbox is polled, or if its slot has the
+   * default name.
    */
   public String nameOption() {
     return isPolled() || slot().equals("outbox") ? "" : " --name " + TerminalText.shellWord(slot());

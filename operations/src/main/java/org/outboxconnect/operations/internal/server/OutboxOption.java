@@ -62,7 +62,9 @@ public final class OutboxOption {
   }
 
   /**
-   * Returns the outbox that {@code --outbox} names, or all outboxes if the option is absent. Unlike {@link #all(StoreAdmin)}, this method accepts a database that has an inbox but no outbox, such as a consumer's database. It then returns an empty list.
+   * Returns the outbox that {@code --outbox} names, or all outboxes if the option is absent. Unlike
+   * {@link #all(StoreAdmin)}, this method accepts a database that has an inbox but no outbox, such
+   * as a consumer's database. It then returns an empty list.
    */
   public List<OutboxAdmin> allBesideInbox(StoreAdmin store) {
     return store.inbox().isInstalled() ? find(store) : all(store);

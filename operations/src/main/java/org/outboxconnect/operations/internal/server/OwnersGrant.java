@@ -5,8 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The {@code SELECT} privilege on the tables of Outbox Connect that {@code outboxctl install} grants to the database's owner. The owner needs the privilege to run {@code pg_dump}. The privilege exposes the payloads of all outboxes, so
- * the owner keeps it only while no other role writes events.
+ * The {@code SELECT} privilege on the tables of Outbox Connect that {@code outboxctl install}
+ * grants to the database's owner. The owner needs the privilege to run {@code pg_dump}. The
+ * privilege exposes the payloads of all outboxes, so the owner keeps it only while no other role
+ * writes events.
  */
 public final class OwnersGrant {
 
@@ -80,7 +82,8 @@ public final class OwnersGrant {
   }
 
   /**
-   * Returns the SQL that lets the database's owner read the inbox on the search path. This grant exposes no payloads, because the inbox does not store any.
+   * Returns the SQL that lets the database's owner read the inbox on the search path. This grant
+   * exposes no payloads, because the inbox does not store any.
    */
   public static String grantInbox() {
     return FOR_EACH_RELATION.formatted(INBOX_TABLES, GRANT);
@@ -100,7 +103,11 @@ public final class OwnersGrant {
     return database.holds(IS_MARKED);
   }
 
-  /** Whether a login role other than the database's owner can write events through the given group roles. Members of a writer role can call the write functions, and members of an inserter role can insert rows directly. Superusers and roles with {@code CREATEROLE} are not counted. */
+  /**
+   * Whether a login role other than the database's owner can write events through the given group
+   * roles. Members of a writer role can call the write functions, and members of an inserter role
+   * can insert rows directly. Superusers and roles with {@code CREATEROLE} are not counted.
+   */
   public static boolean hasOtherWriters(PostgresDatabase database, List<Roles> roles)
       throws SQLException {
     List<String> groups = new ArrayList<>();

@@ -17,11 +17,16 @@ import org.postgresql.ds.PGSimpleDataSource;
 import org.postgresql.jdbc.PreferQueryMode;
 import org.postgresql.util.HostSpec;
 
-/** Connects to the PostgreSQL database that the option {@code --url} names, and runs the statements of an {@code outboxctl} command there. Not thread-safe. */
+/**
+ * Connects to the PostgreSQL database that the option {@code --url} names, and runs the statements
+ * of an {@code outboxctl} command there. Not thread-safe.
+ */
 public final class PostgresDatabase extends PostgresClient {
 
   /**
-   * A data source that keeps the URL parameters that the JDBC driver does not know. {@link PGSimpleDataSource} would drop those parameters, but a driver plugin or a socket factory can need them.
+   * A data source that keeps the URL parameters that the JDBC driver does not know. {@link
+   * PGSimpleDataSource} would drop those parameters, but a driver plugin or a socket factory can
+   * need them.
    */
   private static class PluginSource extends PGSimpleDataSource {
     private static final long serialVersionUID = 1;
@@ -43,7 +48,11 @@ public final class PostgresDatabase extends PostgresClient {
     }
   }
 
-  /** A data source that applies {@link SessionSettings#BASE} to each new connection. Those PostgreSQL settings select READ COMMITTED and disable timeouts. They are not applied behind a connection pooler. */
+  /**
+   * A data source that applies {@link SessionSettings#BASE} to each new connection. Those
+   * PostgreSQL settings select READ COMMITTED and disable timeouts. They are not applied behind a
+   * connection pooler.
+   */
   private static final class Source extends PluginSource {
     private static final long serialVersionUID = 1;
 
@@ -66,7 +75,10 @@ public final class PostgresDatabase extends PostgresClient {
 
   private final PGSimpleDataSource source;
 
-  /** Creates the client without connecting yet. If a schema is given, {@link #locate} searches only that schema for the tables of Outbox Connect. */
+  /**
+   * Creates the client without connecting yet. If a schema is given, {@link #locate} searches only
+   * that schema for the tables of Outbox Connect.
+   */
   public PostgresDatabase(DatabaseUrl url, @Nullable String schema) {
     this(url, schema, new Source());
   }
@@ -113,7 +125,11 @@ public final class PostgresDatabase extends PostgresClient {
         "SELECT pg_backend_pid() = ?", connection().unwrap(PGConnection.class).getBackendPID());
   }
 
-  /** Sets {@code lock_timeout} on the connection that this object's queries share. Behind a connection pooler, this method does nothing, because the setting would stay on a server connection that other clients use later. */
+  /**
+   * Sets {@code lock_timeout} on the connection that this object's queries share. Behind a
+   * connection pooler, this method does nothing, because the setting would stay on a server
+   * connection that other clients use later.
+   */
   public void limitLockWaits(Duration limit) throws SQLException {
     if (isUnpooled()) {
       text("SELECT set_config('lock_timeout', ?, false)", limit.toMillis() + "ms");
@@ -138,14 +154,20 @@ public final class PostgresDatabase extends PostgresClient {
         server.getHost().replaceAll("[\\[\\]]", ""), String.valueOf(server.getPort()));
   }
 
-  /** Refuses the command if the server is a standby, because the slots and the status of a standby say nothing about the relay. */
+  /**
+   * Refuses the command if the server is a standby, because the slots and the status of a standby
+   * say nothing about the relay.
+   */
   public void requirePrimary() throws SQLException {
     if (holds("SELECT pg_is_in_recovery()")) {
       throw CommandException.refused("The server is a standby", "connect to the primary");
     }
   }
 
-  /** Puts a schema first on the search path. The change applies to this object's own connection, and to the connections that are opened later through {@link #dataSource}. */
+  /**
+   * Puts a schema first on the search path. The change applies to this object's own connection, and
+   * to the connections that are opened later through {@link #dataSource}.
+   */
   @Override
   public void prefer(String first) throws SQLException {
     super.prefer(first);

@@ -12,11 +12,13 @@ import org.outboxconnect.operations.internal.cli.Context;
 
 /**
  * The connectors that may relay an outbox. Services that share a Connect cluster often use the same
- * slot and table names, so a connector with matching names can belong to another database. A command may therefore change only the connectors that are confirmed to read this database.
+ * slot and table names, so a connector with matching names can belong to another database. A
+ * command may therefore change only the connectors that are confirmed to read this database.
  *
  * @param confirmed the connectors whose settings name this database literally, or that {@code
  *     --connector} names
- * @param unconfirmed the connectors whose settings could refer to this outbox, but also to an outbox in another database
+ * @param unconfirmed the connectors whose settings could refer to this outbox, but also to an
+ *     outbox in another database
  */
 public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
 
@@ -68,14 +70,18 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
 
   /**
    * Whether the outbox is the default table in the schema {@code outbox_connect}, and the database
-   * has no other installation. A polling connector with the unqualified table name {@code outbox} then reads this outbox, because it looks in {@code outbox_connect} if its search path has no outbox. The query counts the tables named {@code outbox_marks}, because each installation has one such table.
+   * has no other installation. A polling connector with the unqualified table name {@code outbox}
+   * then reads this outbox, because it looks in {@code outbox_connect} if its search path has no
+   * outbox. The query counts the tables named {@code outbox_marks}, because each installation has
+   * one such table.
    */
   private static boolean isOnlyOneInOwnSchema(PostgresDatabase database, Outbox outbox) {
     try {
       return outbox.table().equals(Installations.OWN_SCHEMA + ".outbox")
           && database.holds("SELECT count(*) <= 1 FROM pg_tables WHERE tablename = 'outbox_marks'");
     } catch (SQLException unknown) {
-      // Ignore the failed query, and treat the connector as unconfirmed. The command's next query reports the failure of the database.
+      // Ignore the failed query, and treat the connector as unconfirmed. The command's next query
+      // reports the failure of the database.
       return false;
     }
   }
@@ -94,7 +100,11 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
   }
 
   /**
-   * Whether it is plausible that the unconfirmed connectors are this outbox's relay. No two of those connectors may have the same slot, and the state of each connector must match the activity in the database. If the database shows that a relay is reading this outbox, the connector must be running. If it shows no such relay, the connector must not be running. A paused connector matches in both cases.
+   * Whether it is plausible that the unconfirmed connectors are this outbox's relay. No two of
+   * those connectors may have the same slot, and the state of each connector must match the
+   * activity in the database. If the database shows that a relay is reading this outbox, the
+   * connector must be running. If it shows no such relay, the connector must not be running. A
+   * paused connector matches in both cases.
    */
   public boolean agreesWith(PostgresDatabase database, Outbox outbox) throws SQLException {
     Set<String> slots = new HashSet<>();
@@ -111,7 +121,10 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
     return !unconfirmed.isEmpty();
   }
 
-  /** Returns a sentence that tells the user why the command does not change the unconfirmed connectors. */
+  /**
+   * Returns a sentence that tells the user why the command does not change the unconfirmed
+   * connectors.
+   */
   public String doubt() {
     return "The settings of connector %s do not show whether it reads this database"
         .formatted(unconfirmed);

@@ -3,7 +3,11 @@ package org.outboxconnect.operations.internal.server;
 import java.sql.SQLException;
 import java.util.List;
 
-/** Lists the outboxes in the table {@code outbox_registry}. If the database has several installations of Outbox Connect, this class reads the installation whose schema is on the connection's search path. */
+/**
+ * Lists the outboxes in the table {@code outbox_registry}. If the database has several
+ * installations of Outbox Connect, this class reads the installation whose schema is on the
+ * connection's search path.
+ */
 public final class Registry {
 
   private static final String OUTBOXES =
@@ -28,7 +32,8 @@ public final class Registry {
 
   /**
    * Reads the outboxes of an installation whose schema version is below V5. Those versions have no
-   * registry, and keep the slot and publication names in the SQL comment of the function {@code <table>_emit}, which is generated for each outbox.
+   * registry, and keep the slot and publication names in the SQL comment of the function {@code
+   * <table>_emit}, which is generated for each outbox.
    */
   private static final String BEFORE_V5 =
       """
@@ -47,7 +52,8 @@ public final class Registry {
   /**
    * Reconstructs the outboxes from the source of their generated write functions, if the registry
    * is empty. The source contains the names of each shard's slot and publication, because the
-   * functions check them. However, functions that leave every row in the table, as they do for a polling relay, have no such check. The query returns the default names for their outbox.
+   * functions check them. However, functions that leave every row in the table, as they do for a
+   * polling relay, have no such check. The query returns the default names for their outbox.
    */
   private static final String GENERATED =
       """
@@ -65,7 +71,9 @@ public final class Registry {
   private Registry() {}
 
   /**
-   * Returns the registered outboxes. A row in the housekeeping table {@code outbox_marks} is one of the signs that an outbox has had a slot. If the current role cannot read that table, {@link Outbox#hadSlot} can therefore be false although the outbox has had a slot.
+   * Returns the registered outboxes. A row in the housekeeping table {@code outbox_marks} is one of
+   * the signs that an outbox has had a slot. If the current role cannot read that table, {@link
+   * Outbox#hadSlot} can therefore be false although the outbox has had a slot.
    */
   public static List<Outbox> all(PostgresDatabase database) throws SQLException {
     boolean seesMarks = database.holds("SELECT has_table_privilege('outbox_marks', 'SELECT')");

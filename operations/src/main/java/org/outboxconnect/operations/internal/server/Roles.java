@@ -9,18 +9,26 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 /**
  * The group roles of an installation, such as {@code outbox_writer_shop}.
  *
- * @param suffix the end of each role's name, such as {@code _shop}; empty for the shared roles. The shared roles, such as {@code outbox_writer}, have names that are not specific to one installation on the server.
+ * @param suffix the end of each role's name, such as {@code _shop}; empty for the shared roles. The
+ *     shared roles, such as {@code outbox_writer}, have names that are not specific to one
+ *     installation on the server.
  */
 public record Roles(String suffix) {
 
-  /** The shared roles, which have no suffix. The SQL files in {@code schema/admin} use these roles by default. */
+  /**
+   * The shared roles, which have no suffix. The SQL files in {@code schema/admin} use these roles
+   * by default.
+   */
   public static final Roles SHARED = new Roles("");
 
   private static final List<String> PURPOSES =
       List.of("owner", "writer", "inserter", "relay", "poller", "monitor", "housekeeper");
 
   /**
-   * Finds the suffix of the installation's roles. The query takes it from the name of the role that owns the installation's table {@code outbox_marks}, or of a role that has privileges on that table. The privileges are checked too, because a dump that was restored without its owners still has its grants.
+   * Finds the suffix of the installation's roles. The query takes it from the name of the role that
+   * owns the installation's table {@code outbox_marks}, or of a role that has privileges on that
+   * table. The privileges are checked too, because a dump that was restored without its owners
+   * still has its grants.
    */
   private static final String SUFFIX =
       """
@@ -52,20 +60,25 @@ public record Roles(String suffix) {
       END IF;""";
 
   /**
-   * An SQL condition on a row of {@code pg_roles}, which is true if the current user may grant the row's role. From PostgreSQL 16 on, that needs the ADMIN OPTION on the role. On older servers, CREATEROLE is enough. The condition does not check that attribute, and is always true there.
+   * An SQL condition on a row of {@code pg_roles}, which is true if the current user may grant the
+   * row's role. From PostgreSQL 16 on, that needs the ADMIN OPTION on the role. On older servers,
+   * CREATEROLE is enough. The condition does not check that attribute, and is always true there.
    */
   public static final String MAY_GRANT =
       "(pg_has_role(oid, 'MEMBER WITH ADMIN OPTION') OR current_setting('server_version_num')::integer < 160000)";
 
   /**
-   * An SQL condition on a row of {@code pg_roles}, which is true if the role has objects or privileges in some
-   * database.
+   * An SQL condition on a row of {@code pg_roles}, which is true if the role has objects or
+   * privileges in some database.
    */
   public static final String IS_USED =
       "oid IN (SELECT refobjid FROM pg_shdepend WHERE refclassid = 'pg_authid'::regclass AND classid <> 'pg_auth_members'::regclass)";
 
   /**
-   * An SQL condition on a row of {@code pg_roles}, which is true if the role is an alias. An alias is a shared role, such as {@code outbox_writer}, that is a member of an installation's own role, such as {@code outbox_writer_shop}. Granting the alias therefore gives access to that installation.
+   * An SQL condition on a row of {@code pg_roles}, which is true if the role is an alias. An alias
+   * is a shared role, such as {@code outbox_writer}, that is a member of an installation's own
+   * role, such as {@code outbox_writer_shop}. Granting the alias therefore gives access to that
+   * installation.
    */
   public static final String IS_ALIAS =
       "oid IN (SELECT member FROM pg_auth_members WHERE starts_with(pg_get_userbyid(roleid), rolname || '_'))";
@@ -76,7 +89,8 @@ public record Roles(String suffix) {
   }
 
   /**
-   * Chooses the roles for a new installation. Their suffix is based on the database's name. If roles with that suffix are already in use, a number is appended to the suffix.
+   * Chooses the roles for a new installation. Their suffix is based on the database's name. If
+   * roles with that suffix are already in use, a number is appended to the suffix.
    */
   public static Roles unused(PostgresDatabase database, String schema) throws SQLException {
     String base =
@@ -92,14 +106,18 @@ public record Roles(String suffix) {
   }
 
   /**
-   * Converts a name so that it can be part of an unquoted role name or a slot name. The result has at most 36 characters, which are lowercase letters, digits and underscores.
+   * Converts a name so that it can be part of an unquoted role name or a slot name. The result has
+   * at most 36 characters, which are lowercase letters, digits and underscores.
    */
   public static String word(String name) {
     String word = name.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "_");
     return word.substring(0, Math.min(word.length(), 36));
   }
 
-  /** Returns the name of the role for a purpose, such as {@code writer}. The name needs no quoting in SQL. */
+  /**
+   * Returns the name of the role for a purpose, such as {@code writer}. The name needs no quoting
+   * in SQL.
+   */
   public String name(String purpose) {
     return "outbox_" + purpose + suffix;
   }
@@ -152,7 +170,9 @@ public record Roles(String suffix) {
   }
 
   /**
-   * Whether the installation's tables are not owned by the installation's owner role, such as {@code outbox_owner_shop}, although the group roles still have their privileges on the tables. That can happen if a restore from a dump could not set the owners.
+   * Whether the installation's tables are not owned by the installation's owner role, such as
+   * {@code outbox_owner_shop}, although the group roles still have their privileges on the tables.
+   * That can happen if a restore from a dump could not set the owners.
    */
   public boolean haveLostOwnership(PostgresDatabase database) throws SQLException {
     return database.holds(

@@ -10,14 +10,15 @@ import org.outboxconnect.internal.standby.SynchronousStandbys;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * Finds the properties of a PostgreSQL server that make CDC unsafe. A property that is already doing harm is reported as an error, and any other as a warning.
+ * Finds the properties of a PostgreSQL server that make CDC unsafe. A property that is already
+ * doing harm is reported as an error, and any other as a warning.
  */
 public final class ServerRisks {
 
   /**
-   * Finds the slots that are read by a connector that PostgreSQL treats as a synchronous standby. Commits can then wait for that connector. The query finds
-   * nothing unless the current role has pg_read_all_stats, because PostgreSQL hides {@code
-   * sync_state} from other roles.
+   * Finds the slots that are read by a connector that PostgreSQL treats as a synchronous standby.
+   * Commits can then wait for that connector. The query finds nothing unless the current role has
+   * pg_read_all_stats, because PostgreSQL hides {@code sync_state} from other roles.
    */
   private static final String SYNCHRONOUS =
       """
@@ -26,14 +27,18 @@ public final class ServerRisks {
       """;
 
   /**
-   * Maps each major version of PostgreSQL to its oldest minor version that gets no warning. Older minor versions have known bugs in logical decoding, which docs/compatibility.md describes.
+   * Maps each major version of PostgreSQL to its oldest minor version that gets no warning. Older
+   * minor versions have known bugs in logical decoding, which docs/compatibility.md describes.
    */
   private static final Map<Integer, Integer> MINIMUM_MINOR =
       Map.of(14, 18, 15, 15, 16, 11, 17, 7, 18, 1);
 
   private ServerRisks() {}
 
-  /** Returns a finding for each risk that the database's server poses to the connectors that read the given slots. */
+  /**
+   * Returns a finding for each risk that the database's server poses to the connectors that read
+   * the given slots.
+   */
   public static List<Finding> of(PostgresDatabase database, List<String> slots)
       throws SQLException {
     List<Finding> risks = new ArrayList<>(ofStandbys(database, slots));

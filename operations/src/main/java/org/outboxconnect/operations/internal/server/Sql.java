@@ -29,12 +29,18 @@ public final class Sql {
     return '"' + name.replace("\"", "\"\"") + '"';
   }
 
-  /** Quotes a value as an SQL string literal. The literal is correct whether {@code standard_conforming_strings} is on or off. */
+  /**
+   * Quotes a value as an SQL string literal. The literal is correct whether {@code
+   * standard_conforming_strings} is on or off.
+   */
   public static String literal(String text) {
     return (text.contains("\\") ? "E'" : "'") + text.replace("\\", "\\\\").replace("'", "''") + "'";
   }
 
-  /** Reads packaged SQL files, such as {@code admin/3_slot.sql}, and returns their statements. The list starts with a {@code SET} statement that tells the files which outbox table to work on. */
+  /**
+   * Reads packaged SQL files, such as {@code admin/3_slot.sql}, and returns their statements. The
+   * list starts with a {@code SET} statement that tells the files which outbox table to work on.
+   */
   public static List<String> files(String table, String... paths) {
     List<String> statements = new ArrayList<>();
     statements.add("SET outbox.table_name = " + literal(table) + ";");
@@ -55,7 +61,10 @@ public final class Sql {
   }
 
   /**
-   * Runs statements, and retries a statement that fails because of a deadlock or a concurrent change of the same catalog row. Such conflicts can occur because relays may be running. The statements must therefore be safe to repeat. A statement that is part of a larger transaction is not retried.
+   * Runs statements, and retries a statement that fails because of a deadlock or a concurrent
+   * change of the same catalog row. Such conflicts can occur because relays may be running. The
+   * statements must therefore be safe to repeat. A statement that is part of a larger transaction
+   * is not retried.
    */
   public static void runWithRetries(Context context, List<String> statements) throws SQLException {
     for (String sql : statements) {

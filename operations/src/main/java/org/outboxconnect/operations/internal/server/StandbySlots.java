@@ -15,14 +15,20 @@ import org.outboxconnect.monitor.verdict.FindingKind;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * Inspects the standby servers that can delay an outbox. PostgreSQL can make a logical slot wait until certain standbys have received the WAL, and can make commits wait for synchronous standbys. The queries need no privilege, but return more information to a member of {@code pg_monitor}.
+ * Inspects the standby servers that can delay an outbox. PostgreSQL can make a logical slot wait
+ * until certain standbys have received the WAL, and can make commits wait for synchronous standbys.
+ * The queries need no privilege, but return more information to a member of {@code pg_monitor}.
  */
 public final class StandbySlots {
 
   private static final String DELAYED = FindingKind.OLDEST_UNPUBLISHED_TOO_OLD.rule();
 
   /**
-   * Reads the state of each physical slot that the outbox's slots wait for. The setting {@code synchronized_standby_slots} lists those physical slots. Columns that PostgreSQL 17 has added are read through JSON, so that the query also runs on older servers. The pg_failover_slots extension has its own list of standby slots, and can be configured to wait for only some of them. The query includes that list only if the extension waits for all of its slots.
+   * Reads the state of each physical slot that the outbox's slots wait for. The setting {@code
+   * synchronized_standby_slots} lists those physical slots. Columns that PostgreSQL 17 has added
+   * are read through JSON, so that the query also runs on older servers. The pg_failover_slots
+   * extension has its own list of standby slots, and can be configured to wait for only some of
+   * them. The query includes that list only if the extension waits for all of its slots.
    */
   private static final String ENTRIES =
       """
@@ -46,14 +52,17 @@ public final class StandbySlots {
       """;
 
   /**
-   * How long to wait for a standby to confirm WAL. A short wait is enough, because a standby confirms WAL as soon as it has flushed that WAL to disk.
+   * How long to wait for a standby to confirm WAL. A short wait is enough, because a standby
+   * confirms WAL as soon as it has flushed that WAL to disk.
    */
   private static final Duration CONFIRMATION = Duration.ofSeconds(5);
 
   private static final Duration POLL = Duration.ofMillis(200);
 
   /**
-   * The state of one physical slot that is listed in a setting such as {@code synchronized_standby_slots}. The component {@code fault} says why no standby streams through that slot, and is null if a standby does.
+   * The state of one physical slot that is listed in a setting such as {@code
+   * synchronized_standby_slots}. The component {@code fault} says why no standby streams through
+   * that slot, and is null if a standby does.
    */
   public record Entry(
       String setting,
@@ -76,7 +85,9 @@ public final class StandbySlots {
   }
 
   /**
-   * Returns the given findings of an outbox, and adds a finding for each standby that holds back the outbox's slot or its commits. If there is such a standby, a given finding about delayed events gets the advice to repair or remove the standby first.
+   * Returns the given findings of an outbox, and adds a finding for each standby that holds back
+   * the outbox's slot or its commits. If there is such a standby, a given finding about delayed
+   * events gets the advice to repair or remove the standby first.
    */
   public List<Finding> explain(List<Finding> others) throws SQLException {
     boolean isDelayed = others.stream().anyMatch(found -> found.rule().equals(DELAYED));
@@ -102,7 +113,9 @@ public final class StandbySlots {
   }
 
   /**
-   * Returns a finding if commits wait because too few synchronous standbys are streaming. For example, a standby can inherit {@code synchronous_standby_names} from its primary, with its own name in the list. After its promotion, that server then waits for itself.
+   * Returns a finding if commits wait because too few synchronous standbys are streaming. For
+   * example, a standby can inherit {@code synchronous_standby_names} from its primary, with its own
+   * name in the list. After its promotion, that server then waits for itself.
    */
   private List<Finding> blockedCommits() throws SQLException {
     return SynchronousStandbys.lacking(database.connection()).stream()
@@ -134,7 +147,10 @@ public final class StandbySlots {
   }
 
   /**
-   * Returns the connected standbys whose copy of the outbox's failover slot is not proven to keep up with the slot on the primary. A failover slot is a logical slot that standbys copy, so that it survives a failover. If a copy seems to be missing or has stopped advancing, this method watches the copy for up to 90 seconds.
+   * Returns the connected standbys whose copy of the outbox's failover slot is not proven to keep
+   * up with the slot on the primary. A failover slot is a logical slot that standbys copy, so that
+   * it survives a failover. If a copy seems to be missing or has stopped advancing, this method
+   * watches the copy for up to 90 seconds.
    */
   public List<Entry> doubtfulCopies() throws SQLException {
     return watch(StandbyCopy.PATIENCE, each -> each.last.copy.isSuspect() && !hasFollowed(each))
@@ -148,7 +164,9 @@ public final class StandbySlots {
   /**
    * Whether a standby's copy of the slot is healthy although its last reading looks stale. That is
    * the case if the copy was level with the primary's slot at the first reading, or has advanced
-   * since. Any advance proves that the copy is healthy, because a stale slot never moves. Requiring the copy to catch up would be too strict, because under load a healthy copy may be behind at every reading.
+   * since. Any advance proves that the copy is healthy, because a stale slot never moves. Requiring
+   * the copy to catch up would be too strict, because under load a healthy copy may be behind at
+   * every reading.
    */
   private static boolean hasFollowed(Watched entry) {
     return entry.last.copy == StandbyCopy.STALE
@@ -196,7 +214,10 @@ public final class StandbySlots {
             row.getObject("catalog_age", Long.class),
             row.getLong("own_age"),
             row.getLong("oldest_age"));
-    // Treat the state of the standby's copy as unknown if the physical slot has a fault. Do the same if the copy seems to keep up, but nothing reads the outbox's slot. The outbox's slot then does not advance, so a stale slot on the standby, which does not advance either, can look like a healthy copy.
+    // Treat the state of the standby's copy as unknown if the physical slot has a fault. Do the
+    // same if the copy seems to keep up, but nothing reads the outbox's slot. The outbox's slot
+    // then does not advance, so a stale slot on the standby, which does not advance either, can
+    // look like a healthy copy.
     boolean isHidden = fault != null || (copy == StandbyCopy.FOLLOWS && !row.getBoolean("is_read"));
     return new Entry(
         setting,

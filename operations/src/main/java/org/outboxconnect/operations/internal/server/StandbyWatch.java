@@ -57,7 +57,9 @@ public final class StandbyWatch implements AutoCloseable {
     try {
       wait = read();
     } catch (SQLException unreadable) {
-      // Ignore the failure. If the server is unreachable, the running command reports that itself. It is also possible that the command works, and that only the extra connection for this check has exceeded the role's connection limit.
+      // Ignore the failure. If the server is unreachable, the running command reports that itself.
+      // It is also possible that the command works, and that only the extra connection for this
+      // check has exceeded the role's connection limit.
       return;
     }
     if (wait.standbys.isEmpty()) {

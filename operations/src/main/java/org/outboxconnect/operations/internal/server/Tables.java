@@ -28,7 +28,8 @@ public record Tables(List<Table> all) {
   }
 
   /**
-   * Lists all tables, and whether each is ours. The two parameters are parallel arrays that hold the schema and the name of each table that the migrations of Outbox Connect create.
+   * Lists all tables, and whether each is ours. The two parameters are parallel arrays that hold
+   * the schema and the name of each table that the migrations of Outbox Connect create.
    */
   private static final String ALL =
       """
@@ -85,7 +86,10 @@ public record Tables(List<Table> all) {
     return all.stream().noneMatch(table -> table.schema.equals(schema) && !table.isOurs);
   }
 
-  /** Returns a regular expression for Debezium's table filters. It matches all of our tables, and none of the user's tables. */
+  /**
+   * Returns a regular expression for Debezium's table filters. It matches all of our tables, and
+   * none of the user's tables.
+   */
   public String pattern() {
     return ours().stream()
         .map(Table::schema)
@@ -95,7 +99,9 @@ public record Tables(List<Table> all) {
   }
 
   /**
-   * Returns the regular expression for our tables in one schema. If a schema has only our tables, the expression matches every name. The schema {@code public} is an exception, because the user will create tables there, even if there are none yet.
+   * Returns the regular expression for our tables in one schema. If a schema has only our tables,
+   * the expression matches every name. The schema {@code public} is an exception, because the user
+   * will create tables there, even if there are none yet.
    */
   private String patternIn(String schema) {
     if (hasOnlyOurs(schema) && !schema.equals("public")) {

@@ -18,9 +18,13 @@ import org.outboxconnect.contract.internal.postgresql.OutboxChanges;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
- * Selects the pgoutput messages that a spill has to store because they may be events. It applies the same rules as the connector, which are in {@link OutboxChanges}.
+ * Selects the pgoutput messages that a spill has to store because they may be events. It applies
+ * the same rules as the connector, which are in {@link OutboxChanges}.
  *
- * <p>If it is unclear whether a message is an event, the message is stored. The connector makes the decision later, when it reads the spilled message. For example, the inserts into a backup of an outbox table are stored, because someone could register that table as an outbox before the connector reads them.
+ * <p>If it is unclear whether a message is an event, the message is stored. The connector makes the
+ * decision later, when it reads the spilled message. For example, the inserts into a backup of an
+ * outbox table are stored, because someone could register that table as an outbox before the
+ * connector reads them.
  */
 final class Changes {
 
@@ -39,7 +43,8 @@ final class Changes {
   /**
    * Tells whether a table is the heartbeat table, is a registered outbox, or has the name of a
    * registered outbox. The name is checked in addition to the OID because the connector recognizes
-   * an outbox by name. The two checks can disagree, because the name that the WAL has recorded for a table may belong to a different table by the time of this query.
+   * an outbox by name. The two checks can disagree, because the name that the WAL has recorded for
+   * a table may belong to a different table by the time of this query.
    */
   private static final String OF_TABLE =
       """
@@ -50,9 +55,10 @@ final class Changes {
       """;
 
   /**
-   * Returns the OID of the outbox that the prefix of a logical decoding message names. The result is 0 if that outbox is not registered, and -1 if this slot's connector drops messages with that prefix. The result -1 is needed because every slot receives all
-   * logical decoding messages of the database, including those that are not meant for its
-   * connector.
+   * Returns the OID of the outbox that the prefix of a logical decoding message names. The result
+   * is 0 if that outbox is not registered, and -1 if this slot's connector drops messages with that
+   * prefix. The result -1 is needed because every slot receives all logical decoding messages of
+   * the database, including those that are not meant for its connector.
    */
   private static final String OF_PREFIX =
       """
@@ -65,7 +71,8 @@ final class Changes {
   /**
    * A pgoutput message that the spill has to store.
    *
-   * @param outbox the OID of the registered outbox or the heartbeat table to which the message belongs; 0 if the message's outbox is not registered
+   * @param outbox the OID of the registered outbox or the heartbeat table to which the message
+   *     belongs; 0 if the message's outbox is not registered
    * @param relation the pgoutput message that describes the row's table; empty for a heartbeat and
    *     for a logical decoding message
    */

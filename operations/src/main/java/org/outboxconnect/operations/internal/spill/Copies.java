@@ -24,7 +24,8 @@ final class Copies {
   private static final int DELETED_PER_CALL = 5_000;
 
   /**
-   * The estimated WAL, in bytes, for deleting one copy. A deletion writes the copy's key to the WAL, and can also write the whole page that holds the copy.
+   * The estimated WAL, in bytes, for deleting one copy. A deletion writes the copy's key to the
+   * WAL, and can also write the whole page that holds the copy.
    */
   private static final int WAL_PER_DELETION = 500;
 
@@ -45,7 +46,9 @@ final class Copies {
   }
 
   /**
-   * Makes the writers store a safety copy of each new event, beginning one second after this call. Returns the LSN up to which earlier runs of {@code outboxctl spill} have already copied the slot's events.
+   * Makes the writers store a safety copy of each new event, beginning one second after this call.
+   * Returns the LSN up to which earlier runs of {@code outboxctl spill} have already copied the
+   * slot's events.
    */
   long start() throws SQLException {
     return note(null, null, true);
@@ -75,7 +78,8 @@ final class Copies {
   }
 
   /**
-   * Stores a safety copy of each event that was committed before the LSN {@code end} and has no copy yet.
+   * Stores a safety copy of each event that was committed before the LSN {@code end} and has no
+   * copy yet.
    *
    * @param budget the bytes of WAL that storing the copies may write
    * @return false if the budget was not enough
@@ -137,7 +141,9 @@ final class Copies {
   }
 
   /**
-   * Returns the content of an event's safety copy. For a logical decoding message, that is the content of the message. For a row, it is a JSON object that maps each column's name to its value as text.
+   * Returns the content of an event's safety copy. For a logical decoding message, that is the
+   * content of the message. For a row, it is a JSON object that maps each column's name to its
+   * value as text.
    */
   private static byte[] contentOf(Changes.Change change) throws IOException {
     PgOutput.Message parsed = PgOutput.parse(ByteBuffer.wrap(change.message()));

@@ -20,8 +20,10 @@ final class Replication {
   private static final Duration MAX_WAIT = Duration.ofMinutes(5);
 
   /**
-   * Commits a transaction that changes no data. Its only purpose is to wait for the synchronous standbys. A commit waits only if its transaction has written WAL, so the transaction emits a logical decoding
-   * message. It then rolls back to a savepoint, so that no reader of a slot sees the message.
+   * Commits a transaction that changes no data. Its only purpose is to wait for the synchronous
+   * standbys. A commit waits only if its transaction has written WAL, so the transaction emits a
+   * logical decoding message. It then rolls back to a savepoint, so that no reader of a slot sees
+   * the message.
    */
   private static final String EMPTY_COMMIT =
       """

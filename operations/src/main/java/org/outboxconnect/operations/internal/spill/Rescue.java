@@ -20,7 +20,10 @@ import org.outboxconnect.postgresql.internal.replication.Standbys;
  * storing safety copies of them.
  *
  * <p>Storing events writes WAL, which the slot retains too. That uses up the slot's headroom, which
- * is the WAL that may still be written before the slot exceeds {@code max_slot_wal_keep_size}. This class therefore works in passes. A pass reads the slot once and stores its events, and may write only a limited amount of WAL, which is called its budget. The next pass then advances the slot past the WAL that the previous pass has written.
+ * is the WAL that may still be written before the slot exceeds {@code max_slot_wal_keep_size}. This
+ * class therefore works in passes. A pass reads the slot once and stores its events, and may write
+ * only a limited amount of WAL, which is called its budget. The next pass then advances the slot
+ * past the WAL that the previous pass has written.
  */
 final class Rescue implements AutoCloseable {
 
@@ -30,7 +33,8 @@ final class Rescue implements AutoCloseable {
   private static final long NEGLIGIBLE_BYTES = 1 << 20;
 
   /**
-   * How long to wait until the writers notice that they have to store safety copies. A writer checks for that request at most once a second.
+   * How long to wait until the writers notice that they have to store safety copies. A writer
+   * checks for that request at most once a second.
    */
   private static final long WRITERS_NOTICE_MILLIS = 1_100;
 
@@ -96,8 +100,10 @@ final class Rescue implements AutoCloseable {
   /**
    * Moves the events out of the slot, and releases their WAL.
    *
-   * @return false if some events remain in the slot, because the headroom is too small to store them
-   * @throws Replication.StandbyDown if a standby does not catch up, so that the slot cannot be advanced any further
+   * @return false if some events remain in the slot, because the headroom is too small to store
+   *     them
+   * @throws Replication.StandbyDown if a standby does not catch up, so that the slot cannot be
+   *     advanced any further
    */
   boolean move() throws SQLException, IOException, InterruptedException {
     reserveHeadroom();
@@ -142,7 +148,8 @@ final class Rescue implements AutoCloseable {
   }
 
   /**
-   * Stores safety copies of the slot's events, without advancing the slot or interrupting its connector. The spill does this instead of moving the events while a standby is down.
+   * Stores safety copies of the slot's events, without advancing the slot or interrupting its
+   * connector. The spill does this instead of moving the events while a standby is down.
    *
    * @return false if some events have not been copied, because the headroom is too small
    */

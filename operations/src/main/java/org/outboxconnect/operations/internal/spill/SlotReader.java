@@ -22,7 +22,10 @@ final class SlotReader implements AutoCloseable {
   private static final Duration MAX_WAIT = Duration.ofMinutes(5);
   private static final Duration SUSPICIOUS_WAIT = Duration.ofSeconds(3);
 
-  /** A check that runs when the server has sent nothing for a while. It looks for the cause, and throws an exception if the server will not resume sending. */
+  /**
+   * A check that runs when the server has sent nothing for a while. It looks for the cause, and
+   * throws an exception if the server will not resume sending.
+   */
   interface Diagnosis {
     void run() throws SQLException, InterruptedException;
   }
@@ -61,7 +64,8 @@ final class SlotReader implements AutoCloseable {
       replication.close();
       throw e;
     }
-    // Send a status update to the server regularly. The server replies with the LSN up to which it has read the WAL. The updates also keep the connection open.
+    // Send a status update to the server regularly. The server replies with the LSN up to which it
+    // has read the WAL. The updates also keep the connection open.
     var unused = timer.scheduleWithFixedDelay(this::sendStatus, 0, 200, TimeUnit.MILLISECONDS);
   }
 
@@ -78,7 +82,9 @@ final class SlotReader implements AutoCloseable {
   }
 
   /**
-   * Returns the LSN to which the slot may be advanced. This LSN does not cover the transaction that the latest call of {@link #next} has returned. The caller must store all earlier transactions before it advances the slot.
+   * Returns the LSN to which the slot may be advanced. This LSN does not cover the transaction that
+   * the latest call of {@link #next} has returned. The caller must store all earlier transactions
+   * before it advances the slot.
    */
   long reached() {
     return reached;
@@ -117,7 +123,8 @@ final class SlotReader implements AutoCloseable {
   }
 
   /**
-   * Whether the WAL sender is busy rather than waiting. Silence alone does not show a stall, because the server also sends nothing while it decodes a large transaction that has no events.
+   * Whether the WAL sender is busy rather than waiting. Silence alone does not show a stall,
+   * because the server also sends nothing while it decodes a large transaction that has no events.
    */
   private boolean isDecoding() throws SQLException {
     return database.holds(

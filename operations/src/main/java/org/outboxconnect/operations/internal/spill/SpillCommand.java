@@ -170,7 +170,8 @@ public final class SpillCommand extends Subcommand {
   }
 
   /**
-   * Returns the bytes of retained WAL above which a slot is spilled. The result is negative if {@code --above} is not given, so that every slot exceeds it.
+   * Returns the bytes of retained WAL above which a slot is spilled. The result is negative if
+   * {@code --above} is not given, so that every slot exceeds it.
    */
   private long threshold(PostgresDatabase database) throws SQLException {
     if (above == null) {
@@ -194,7 +195,9 @@ public final class SpillCommand extends Subcommand {
         && isAuto()
         && retained <= threshold
         && !StalledSlot.isLost(context.database(), slot.name)) {
-      // The slot cannot be spilled, but its retained WAL has not exceeded the threshold. Print a warning instead of failing, because the Helm chart schedules this command for every connector, even for a connector whose slot can never be spilled.
+      // The slot cannot be spilled, but its retained WAL has not exceeded the threshold. Print a
+      // warning instead of failing, because the Helm chart schedules this command for every
+      // connector, even for a connector whose slot can never be spilled.
       context.output().warning(StalledSlot.refusal(slot.name, obstacle).toLine());
       results.add(new Result(slot.name, "refused", 0, 0, retained));
     } else if (obstacle != null) {

@@ -39,7 +39,8 @@ final class StalledSlot {
   /**
    * Starts to watch the slot.
    *
-   * @param isCheck whether to record in the table {@code outbox_spills} that {@code outboxctl spill} has checked the slot
+   * @param isCheck whether to record in the table {@code outbox_spills} that {@code outboxctl
+   *     spill} has checked the slot
    */
   StalledSlot(PostgresDatabase database, String name, String publication, boolean isCheck)
       throws SQLException {
@@ -71,7 +72,9 @@ final class StalledSlot {
   }
 
   @Nullable String obstacle() throws SQLException {
-    // A slot with the option two_phase cannot be spilled. The SQL function outbox_spill_obstacle reports why a slot cannot be spilled, but it checks that option only from schema version V21 on. The option is therefore checked here too.
+    // A slot with the option two_phase cannot be spilled. The SQL function outbox_spill_obstacle
+    // reports why a slot cannot be spilled, but it checks that option only from schema version V21
+    // on. The option is therefore checked here too.
     return database.holds("SELECT two_phase" + OWN, name)
         ? "it decodes prepared transactions (two_phase), whose events can still be rolled back"
         : database.text("SELECT outbox_spill_obstacle(?::text)", name);
@@ -120,7 +123,10 @@ final class StalledSlot {
    * slot. The slot advances in steps, one for each confirmation, and its lag grows between them.
    * The method therefore compares only lags that it has measured just after a step.
    *
-   * @param threshold the lag, in bytes, up to which the slot needs no spill. It is negative if the command was run without {@code --above}. In that case, a connector also counts as catching up while it sends events that an earlier spill has stored, although its slot does not advance during that time
+   * @param threshold the lag, in bytes, up to which the slot needs no spill. It is negative if the
+   *     command was run without {@code --above}. In that case, a connector also counts as catching
+   *     up while it sends events that an earlier spill has stored, although its slot does not
+   *     advance during that time
    */
   boolean isCatchingUp(Duration patience, long threshold, Consumer<String> messages)
       throws SQLException, InterruptedException {
@@ -160,8 +166,11 @@ final class StalledSlot {
   }
 
   /**
-   * Whether the slot must be taken from its connector without further waiting. That is the case if the slot retains at least three quarters of {@code max_slot_wal_keep_size}, and its lag accounts for at least half of the retained WAL. The second condition excludes a slot whose WAL is mostly retained for an open
-   * transaction, because taking that slot from its connector would release little.
+   * Whether the slot must be taken from its connector without further waiting. That is the case if
+   * the slot retains at least three quarters of {@code max_slot_wal_keep_size}, and its lag
+   * accounts for at least half of the retained WAL. The second condition excludes a slot whose WAL
+   * is mostly retained for an open transaction, because taking that slot from its connector would
+   * release little.
    */
   private boolean isUrgent() throws SQLException {
     long limit = limit(database);
@@ -179,19 +188,25 @@ final class StalledSlot {
    */
   long headroom() throws SQLException {
     long safe = database.number("SELECT safe_wal_size" + OWN, name);
-    // safe_wal_size can exceed the exact distance to the limit, because the server rounds the limit up to the end of a WAL segment. Return the exact distance instead, but at least half of safe_wal_size.
+    // safe_wal_size can exceed the exact distance to the limit, because the server rounds the limit
+    // up to the end of a WAL segment. Return the exact distance instead, but at least half of
+    // safe_wal_size.
     return safe <= 0 ? Long.MAX_VALUE / 2 : Math.max(limit(database) - retained(), safe / 2);
   }
 
   /**
-   * Takes the slot over, and starts to stream from its confirmed position. If a connector is reading the slot, this method first terminates that connector's WAL sender. The connector loses no events, and reconnects when the slot is free again.
+   * Takes the slot over, and starts to stream from its confirmed position. If a connector is
+   * reading the slot, this method first terminates that connector's WAL sender. The connector loses
+   * no events, and reconnects when the slot is free again.
    */
   PGReplicationStream take(Connection replication, boolean mayStream)
       throws SQLException, InterruptedException {
     long deadline = System.nanoTime() + TAKEOVER.toNanos();
     while (true) {
       try {
-        // Advance the slot to its confirmed position before streaming, which moves restart_lsn forward. Decoding starts at restart_lsn. Without this step, the server would therefore decode confirmed transactions again, and write the large ones to its disk.
+        // Advance the slot to its confirmed position before streaming, which moves restart_lsn
+        // forward. Decoding starts at restart_lsn. Without this step, the server would therefore
+        // decode confirmed transactions again, and write the large ones to its disk.
         Queries.run(replication, ADVANCE, name);
         return stream(replication, name, mayStream);
       } catch (SQLException e) {
@@ -205,7 +220,9 @@ final class StalledSlot {
   }
 
   /**
-   * Creates a temporary copy of the slot, and streams that copy from {@code fromLsn} on. The WAL sender of a slot with the option {@code failover} waits for the standbys. The copy does not have that option, so it can be read while a standby is down.
+   * Creates a temporary copy of the slot, and streams that copy from {@code fromLsn} on. The WAL
+   * sender of a slot with the option {@code failover} waits for the standbys. The copy does not
+   * have that option, so it can be read while a standby is down.
    */
   PGReplicationStream streamCopy(Connection replication, long fromLsn, boolean mayStream)
       throws SQLException {
@@ -240,7 +257,9 @@ final class StalledSlot {
   }
 
   /**
-   * Terminates the server process that is using the slot, if that process is a WAL sender. Any other process uses the slot either to recover it or to check it for a connector. Such a process releases the slot by itself, so it is not terminated.
+   * Terminates the server process that is using the slot, if that process is a WAL sender. Any
+   * other process uses the slot either to recover it or to check it for a connector. Such a process
+   * releases the slot by itself, so it is not terminated.
    */
   private void endReader() throws SQLException {
     try {
@@ -262,7 +281,9 @@ final class StalledSlot {
 
   /**
    * Makes PostgreSQL log its running transactions twice, so that {@code restart_lsn} can move past
-   * the transactions that have ended. Each time, PostgreSQL writes a running-transactions record to the WAL. Two records are needed, because {@code restart_lsn} moves to the first record only when a later record shows that no open transaction began before the first.
+   * the transactions that have ended. Each time, PostgreSQL writes a running-transactions record to
+   * the WAL. Two records are needed, because {@code restart_lsn} moves to the first record only
+   * when a later record shows that no open transaction began before the first.
    */
   void logRunningTransactions() throws SQLException, InterruptedException {
     if (database.holds(
@@ -278,7 +299,9 @@ final class StalledSlot {
 
   /**
    * Makes PostgreSQL log its running transactions, by creating a temporary slot and dropping it
-   * again. Creating a slot needs only the privilege REPLICATION. The creation may time out while it waits for open transactions, but PostgreSQL writes the running-transactions record before that wait.
+   * again. Creating a slot needs only the privilege REPLICATION. The creation may time out while it
+   * waits for open transactions, but PostgreSQL writes the running-transactions record before that
+   * wait.
    */
   private void createAndDropSlot() {
     try {
@@ -292,7 +315,9 @@ final class StalledSlot {
   }
 
   /**
-   * Flushes the WAL to disk, including earlier asynchronous commits. A commit flushes the WAL only if its transaction has written something, so this method updates the time at which a spill last checked the slot.
+   * Flushes the WAL to disk, including earlier asynchronous commits. A commit flushes the WAL only
+   * if its transaction has written something, so this method updates the time at which a spill last
+   * checked the slot.
    */
   void flush() throws SQLException {
     firstSpilled(true);
@@ -301,7 +326,9 @@ final class StalledSlot {
   /**
    * Moves {@code restart_lsn} as far as possible, by advancing the slot to its confirmed position.
    * While a reader streams the slot, {@code restart_lsn} moves by only one running-transactions
-   * record for each confirmation. Advancing the slot makes PostgreSQL read that WAL a second time, which moves {@code restart_lsn} by all those records at once. It also removes the temporary decoding files that a failed reader has left on the server.
+   * record for each confirmation. Advancing the slot makes PostgreSQL read that WAL a second time,
+   * which moves {@code restart_lsn} by all those records at once. It also removes the temporary
+   * decoding files that a failed reader has left on the server.
    */
   void releaseWal() throws SQLException, InterruptedException {
     for (int attempts = 20; attempts > 0 && isActive(); attempts--) {
@@ -313,7 +340,8 @@ final class StalledSlot {
       database.execute(ADVANCE, name);
     } catch (SQLException e) {
       if (!isTakenByConnector(e)) {
-        // Rethrow the failure, unless the connector has taken the slot back. That case is harmless, because PostgreSQL then reads the WAL a second time for the connector.
+        // Rethrow the failure, unless the connector has taken the slot back. That case is harmless,
+        // because PostgreSQL then reads the WAL a second time for the connector.
         throw e;
       }
     }

@@ -7,7 +7,9 @@ final class Tally {
   /** The number of events that the spill has moved from the slot into a table. */
   long moved;
 
-  /** The number of events that stay in the slot, and of which the spill has stored a safety copy. */
+  /**
+   * The number of events that stay in the slot, and of which the spill has stored a safety copy.
+   */
   long copied;
 
   /** The approximate bytes of WAL that the spill has written. */

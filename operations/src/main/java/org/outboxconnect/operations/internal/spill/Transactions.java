@@ -16,10 +16,11 @@ import org.outboxconnect.postgresql.internal.replication.PgOutput;
 /**
  * Turns the messages of pgoutput into committed transactions.
  *
- * <p>With version 1 of the pgoutput protocol, the server buffers a large transaction on its own disk until the commit, even if the transaction contains no event. With version 2, it streams such a transaction in
- * blocks before the outcome is known, and each change names its subtransaction. This class reads
- * version 2, and buffers the streamed changes until their transaction commits or rolls back. It
- * converts them to the form of version 1, because that is what the connectors read.
+ * <p>With version 1 of the pgoutput protocol, the server buffers a large transaction on its own
+ * disk until the commit, even if the transaction contains no event. With version 2, it streams such
+ * a transaction in blocks before the outcome is known, and each change names its subtransaction.
+ * This class reads version 2, and buffers the streamed changes until their transaction commits or
+ * rolls back. It converts them to the form of version 1, because that is what the connectors read.
  */
 final class Transactions implements AutoCloseable {
 
@@ -35,12 +36,14 @@ final class Transactions implements AutoCloseable {
       """;
 
   /**
-   * Identifies a transaction by its ID, its commit time in microseconds and its end LSN. The ID and the commit time are needed because the end LSN alone does not identify a transaction.
+   * Identifies a transaction by its ID, its commit time in microseconds and its end LSN. The ID and
+   * the commit time are needed because the end LSN alone does not identify a transaction.
    */
   record Identity(long id, long micros, long endLsn) {}
 
   /**
-   * A committed transaction, with those of its changes that may be events. The caller must close this object to release the buffered changes.
+   * A committed transaction, with those of its changes that may be events. The caller must close
+   * this object to release the buffered changes.
    */
   record Committed(Identity identity, Pending changes) implements AutoCloseable {
 
@@ -78,7 +81,9 @@ final class Transactions implements AutoCloseable {
     private final Rows rows = new Rows();
 
     /**
-     * Maps the ID of each subtransaction to the bytes of WAL that storing its changes will write. When the transaction commits, the subtransactions that were rolled back are removed from this map.
+     * Maps the ID of each subtransaction to the bytes of WAL that storing its changes will write.
+     * When the transaction commits, the subtransactions that were rolled back are removed from this
+     * map.
      */
     private final Map<Long, Long> walBytesOfSubtransaction = new HashMap<>();
 
@@ -90,7 +95,10 @@ final class Transactions implements AutoCloseable {
   private final Map<Long, Pending> open = new HashMap<>();
   private PgOutput.@Nullable Begin begun;
 
-  /** The ID of the transaction to which the current block of streamed changes belongs; null between blocks. */
+  /**
+   * The ID of the transaction to which the current block of streamed changes belongs; null between
+   * blocks.
+   */
   private @Nullable Long streaming;
 
   Transactions(Connection store, String slot, String publication) {
@@ -104,7 +112,8 @@ final class Transactions implements AutoCloseable {
   }
 
   /**
-   * Processes the next pgoutput message. If the message commits a transaction that has changes to store, this method returns that transaction. In all other cases, it returns null.
+   * Processes the next pgoutput message. If the message commits a transaction that has changes to
+   * store, this method returns that transaction. In all other cases, it returns null.
    */
   @Nullable Committed read(ByteBuffer message, long lsn)
       throws SQLException, IOException, UnknownOutcome {
@@ -169,8 +178,10 @@ final class Transactions implements AutoCloseable {
   }
 
   /**
-   * Discards the changes of a top-level transaction that was rolled back. This method ignores a message that reports the rollback of a subtransaction. Such messages are unreliable, because the server omits them for some large subtransactions.
-   * Instead, {@link #commit} asks the server which subtransactions were rolled back.
+   * Discards the changes of a top-level transaction that was rolled back. This method ignores a
+   * message that reports the rollback of a subtransaction. Such messages are unreliable, because
+   * the server omits them for some large subtransactions. Instead, {@link #commit} asks the server
+   * which subtransactions were rolled back.
    */
   private void rollBack(long transaction, long subtransaction) throws IOException {
     Pending pending = subtransaction == transaction ? open.remove(transaction) : null;

@@ -12,9 +12,10 @@ import org.outboxconnect.operations.internal.spill.Transactions.Identity;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
- * Makes one pass over a slot, which means that it reads the slot once and moves its events to the table {@code outbox_held}. The events are stored in chunks,
- * each of which consists of whole transactions. The slot advances past a chunk only after the chunk
- * is committed and has reached the standbys.
+ * Makes one pass over a slot, which means that it reads the slot once and moves its events to the
+ * table {@code outbox_held}. The events are stored in chunks, each of which consists of whole
+ * transactions. The slot advances past a chunk only after the chunk is committed and has reached
+ * the standbys.
  */
 final class Transfer {
 
@@ -62,10 +63,12 @@ final class Transfer {
   }
 
   /**
-   * Moves the events that were committed before the LSN {@code end}, or as many of them as the budget allows.
+   * Moves the events that were committed before the LSN {@code end}, or as many of them as the
+   * budget allows.
    *
    * @param budget the bytes of WAL that storing the events may write
-   * @return 0 if all events were moved. If the budget was too small, the result is the bytes of WAL that storing the next chunk or transaction would write
+   * @return 0 if all events were moved. If the budget was too small, the result is the bytes of WAL
+   *     that storing the next chunk or transaction would write
    */
   long run(long end, long budget, Progress progress)
       throws SQLException, IOException, InterruptedException, Transactions.UnknownOutcome {
@@ -78,7 +81,9 @@ final class Transfer {
         try (Transactions.Committed next = reader.next(until, replication::await)) {
           long size = next == null ? 0 : next.walBytes();
           boolean isFull = chunk.walBytes() >= CHUNK_BYTES || chunk.walBytes() + size > left;
-          // Commit the chunk only once the reader has passed the end LSN of spilledBefore. Before that LSN, the slot may still send that transaction again. If it does, an earlier pass has already stored every event in the chunk, and add() discards the chunk.
+          // Commit the chunk only once the reader has passed the end LSN of spilledBefore. Before
+          // that LSN, the slot may still send that transaction again. If it does, an earlier pass
+          // has already stored every event in the chunk, and add() discards the chunk.
           if ((next == null || isFull) && reader.reached() >= spilledBefore.endLsn()) {
             if (chunk.walBytes() > left) {
               needed = chunk.walBytes();

@@ -4,7 +4,10 @@ import java.sql.SQLException;
 import java.util.List;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
-/** Explains to the user why PostgreSQL still keeps WAL on the disk after a spill, for example because of an open transaction or another slot. */
+/**
+ * Explains to the user why PostgreSQL still keeps WAL on the disk after a spill, for example
+ * because of an open transaction or another slot.
+ */
 final class WalHolders {
 
   private static final String HOLDERS =
@@ -34,7 +37,10 @@ final class WalHolders {
 
   private WalHolders() {}
 
-  /** Returns the IDs of the open transactions that have written something, including prepared transactions. */
+  /**
+   * Returns the IDs of the open transactions that have written something, including prepared
+   * transactions.
+   */
   static String[] openTransactions(PostgresDatabase database) throws SQLException {
     return database
         .query(

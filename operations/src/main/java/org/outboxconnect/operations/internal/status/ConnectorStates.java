@@ -36,7 +36,9 @@ final class ConnectorStates {
   }
 
   /**
-   * Reads the connectors from Kafka Connect on the first call. If Connect cannot be reached, this method stores the failure instead of throwing it. The command can then still print the status of the database, and afterwards throws the exception that {@link #failure} returns.
+   * Reads the connectors from Kafka Connect on the first call. If Connect cannot be reached, this
+   * method stores the failure instead of throwing it. The command can then still print the status
+   * of the database, and afterwards throws the exception that {@link #failure} returns.
    */
   private void readCluster() {
     try {

@@ -111,7 +111,8 @@ public final class StatusCommand extends Subcommand {
   }
 
   /**
-   * Prints the status of a PostgreSQL database. Unlike the report for other databases, this report includes the connectors, and the installations of Outbox Connect in other schemas.
+   * Prints the status of a PostgreSQL database. Unlike the report for other databases, this report
+   * includes the connectors, and the installations of Outbox Connect in other schemas.
    */
   @Override
   protected ExitCode runOnPostgres(Context context) throws SQLException {
@@ -160,7 +161,10 @@ public final class StatusCommand extends Subcommand {
           "No outbox can be read", "grant %s to this role".formatted(context.role("monitor")));
     }
     report.addAdvice(monitor, limit != null);
-    // The problems of a one-table outbox have been added as advice, which does not affect the exit code. Turn them into findings, which do affect it, unless the database also has an inbox. That exception keeps the exit code compatible with earlier releases, which overlooked the outbox in such a database and exited with 0.
+    // The problems of a one-table outbox have been added as advice, which does not affect the exit
+    // code. Turn them into findings, which do affect it, unless the database also has an inbox.
+    // That exception keeps the exit code compatible with earlier releases, which overlooked the
+    // outbox in such a database and exited with 0.
     if (!oneTable.isEmpty() && !store.inbox().isInstalled()) {
       report.promoteAdvice();
     }
@@ -205,7 +209,9 @@ public final class StatusCommand extends Subcommand {
   }
 
   /**
-   * Adds two facts about an outbox to the report: since when its writers have been storing safety copies, and which parts of its status are inexact because of a backlog. Returns the outbox's connectors, each with its state.
+   * Adds two facts about an outbox to the report: since when its writers have been storing safety
+   * copies, and which parts of its status are inexact because of a backlog. Returns the outbox's
+   * connectors, each with its state.
    */
   private List<String> inspect(Context context, String table, ConnectorStates connectors)
       throws SQLException {

@@ -25,7 +25,9 @@ final class StatusReport {
   private static final String DELAYED = FindingKind.OLDEST_UNPUBLISHED_TOO_OLD.rule();
 
   /**
-   * The schema of the installation that is being reported. Each finding remembers the value that this field had when the finding was added. If the finding's hint suggests a command, that command then names the schema. The field is null if the commands need no schema.
+   * The schema of the installation that is being reported. Each finding remembers the value that
+   * this field had when the finding was added. If the finding's hint suggests a command, that
+   * command then names the schema. The field is null if the commands need no schema.
    */
   @Nullable String schema;
 
@@ -54,7 +56,9 @@ final class StatusReport {
   record ConsumerRow(String consumer, long deadLetters, Instant oldest, boolean estimated) {}
 
   /**
-   * An outbox whose writers are storing safety copies. Such a row is only information, and does not count as a finding. Copies can mean that the relay is behind, but the relay's delay is already reported as a separate finding.
+   * An outbox whose writers are storing safety copies. Such a row is only information, and does not
+   * count as a finding. Copies can mean that the relay is behind, but the relay's delay is already
+   * reported as a separate finding.
    */
   record CopiesRow(String outbox, Instant safetyCopiesSince) {}
 
@@ -63,10 +67,12 @@ final class StatusReport {
   }
 
   /**
-   * The parts of an outbox's status that are not exact because of a large backlog. Such a row is only information, and does not count as a finding.
+   * The parts of an outbox's status that are not exact because of a large backlog. Such a row is
+   * only information, and does not count as a finding.
    *
    * @param estimated the columns of {@link OutboxRow} that are estimates
-   * @param unfinishedCheck the code of a problem, such as {@code rows_missed}, that the outbox may have, because the backlog has kept the check for it from finishing
+   * @param unfinishedCheck the code of a problem, such as {@code rows_missed}, that the outbox may
+   *     have, because the backlog has kept the check for it from finishing
    */
   record BacklogRow(String outbox, List<String> estimated, @Nullable String unfinishedCheck) {}
 
@@ -126,7 +132,9 @@ final class StatusReport {
       String name = all.get(i).name();
       OutboxAdmin.Status status = states.get(i);
       OutboxAdmin.Relay relay = status.relay();
-      // If this outbox has no relay but another outbox has one, treat this outbox as an unused spare, and do not report its missing relay. A spare is normal, because the migrations always create the table named "outbox", even where only other outboxes are used.
+      // If this outbox has no relay but another outbox has one, treat this outbox as an unused
+      // spare, and do not report its missing relay. A spare is normal, because the migrations
+      // always create the table named "outbox", even where only other outboxes are used.
       boolean isSpare =
           !relay.isSetUp() && states.stream().anyMatch(other -> other.relay().isSetUp());
       outboxes.add(
@@ -165,7 +173,8 @@ final class StatusReport {
    * They are reported as advice, which does not affect the exit code. This keeps the exit code
    * compatible with earlier releases.
    *
-   * @param hasOwnDelayLimit whether the user has given {@code --max-delay}. If so, the monitor's findings about delay are left out, because that option replaces the monitor's threshold
+   * @param hasOwnDelayLimit whether the user has given {@code --max-delay}. If so, the monitor's
+   *     findings about delay are left out, because that option replaces the monitor's threshold
    */
   void addAdvice(MonitorView monitor, boolean hasOwnDelayLimit) {
     monitor.beyond(outboxes.stream().map(OutboxRow::outbox).toList(), reported).stream()
@@ -203,7 +212,8 @@ final class StatusReport {
   /**
    * Prints the tables and the findings, and returns the exit code.
    *
-   * @param unchecked a remark about what was not checked, which is appended to the message "Nothing needs attention." If it is null, that message is not printed at all
+   * @param unchecked a remark about what was not checked, which is appended to the message "Nothing
+   *     needs attention." If it is null, that message is not printed at all
    */
   ExitCode print(Output output, @Nullable String unchecked) {
     List<String> lines =

@@ -12,12 +12,16 @@ import org.outboxconnect.storeadmin.PendingEvents.Pending;
 import org.outboxconnect.storeadmin.PendingEvents.State;
 
 /**
- * Finds, for each pending event, the event that blocks its delivery. A pending event is an undelivered event that is either parked or waiting, for example behind a parked event. The memory use of this class grows only with the number of parked events.
+ * Finds, for each pending event, the event that blocks its delivery. A pending event is an
+ * undelivered event that is either parked or waiting, for example behind a parked event. The memory
+ * use of this class grows only with the number of parked events.
  */
 final class Blockers {
 
   /**
-   * One line of the output of {@code parked list --group}. The line counts the parked and waiting events whose blocking events have the same reason for being blocked, the same topic and the same aggregate type.
+   * One line of the output of {@code parked list --group}. The line counts the parked and waiting
+   * events whose blocking events have the same reason for being blocked, the same topic and the
+   * same aggregate type.
    */
   record Group(
       String outbox,
@@ -68,7 +72,10 @@ final class Blockers {
   }
 
   /**
-   * Returns the event that blocks the given event. If the given event is parked or waits for its topic, the result is that event itself. If the event waits only for the relay, the result is null. Call this method for all pending events in order, because it looks for the blocking event among the events of earlier calls.
+   * Returns the event that blocks the given event. If the given event is parked or waits for its
+   * topic, the result is that event itself. If the event waits only for the relay, the result is
+   * null. Call this method for all pending events in order, because it looks for the blocking event
+   * among the events of earlier calls.
    */
   @Nullable Pending next(Pending event) {
     if (event.state() == State.HOLDS_TOPIC) {

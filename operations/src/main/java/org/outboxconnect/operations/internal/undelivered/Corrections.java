@@ -35,7 +35,9 @@ import picocli.CommandLine.Option;
 final class Corrections {
 
   /**
-   * The parts of an {@link Envelope} that can be corrected. An envelope wraps an event's value together with these parts. An event that names its own topic has such an envelope in its column {@code payload}.
+   * The parts of an {@link Envelope} that can be corrected. An envelope wraps an event's value
+   * together with these parts. An event that names its own topic has such an envelope in its column
+   * {@code payload}.
    */
   private static final List<String> PARTS = List.of("topic", "partition", "key", "timestamp");
 
@@ -113,7 +115,8 @@ final class Corrections {
   }
 
   /**
-   * Applies the corrections to one event. Returns the new value of each changed column as text, by column name.
+   * Applies the corrections to one event. Returns the new value of each changed column as text, by
+   * column name.
    *
    * @param format the payload format that the event's headers name
    */
@@ -182,7 +185,10 @@ final class Corrections {
 
   /**
    * Returns the corrected headers. If the payload is not JSON, the result keeps the header that
-   * marks the payload's format. For such a payload, the result also keeps the original content type and the original header {@link Envelope#SENT_AT}, unless the correction sets them. {@code SENT_AT} shows that the application gave its Kafka record no timestamp, so that the stored timestamp is only the time of the send.
+   * marks the payload's format. For such a payload, the result also keeps the original content type
+   * and the original header {@link Envelope#SENT_AT}, unless the correction sets them. {@code
+   * SENT_AT} shows that the application gave its Kafka record no timestamp, so that the stored
+   * timestamp is only the time of the send.
    */
   private String headers(PayloadFormat format, @Nullable String original) {
     if (!(parse(get("headers")) instanceof ObjectNode corrected)) {
@@ -202,7 +208,8 @@ final class Corrections {
   }
 
   /**
-   * Parses JSON, and returns a missing node if the text is invalid. The parser's exception is dropped, because its message would quote the text, and so could reveal an event's content.
+   * Parses JSON, and returns a missing node if the text is invalid. The parser's exception is
+   * dropped, because its message would quote the text, and so could reveal an event's content.
    */
   private static JsonNode parse(@Nullable String text) {
     try {

@@ -112,7 +112,9 @@ public final class DeadLettersCommand {
             "Topic [%s] does not have the record".formatted(name),
             "check --topic and its retention");
       }
-      // Return the last matching record. Two dead letters can have the same position (source topic, partition and offset) if the source topic was recreated. The earlier record then comes from the old topic.
+      // Return the last matching record. Two dead letters can have the same position (source topic,
+      // partition and offset) if the source topic was recreated. The earlier record then comes from
+      // the old topic.
       return found.get(found.size() - 1);
     }
   }

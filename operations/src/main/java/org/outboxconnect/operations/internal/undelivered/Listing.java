@@ -13,8 +13,8 @@ final class Listing {
   private int limit = 100;
 
   /**
-   * Returns the number of rows to fetch. The number is one higher than {@code --limit}, so that {@link #print} can
-   * tell whether there are further rows.
+   * Returns the number of rows to fetch. The number is one higher than {@code --limit}, so that
+   * {@link #print} can tell whether there are further rows.
    */
   long fetchSize() {
     if (limit < 1) {

@@ -47,7 +47,10 @@ abstract class ParkedChange extends Subcommand {
 
   abstract void planParked(Plan plan, String outbox, ParkedEvents events, List<String> ids);
 
-  /** Adds the steps that retry or discard the selected events to the plan. Unlike {@link #planParked}, this method accepts a selection that includes waiting events. */
+  /**
+   * Adds the steps that retry or discard the selected events to the plan. Unlike {@link
+   * #planParked}, this method accepts a selection that includes waiting events.
+   */
   abstract void planPending(
       Plan plan, String outbox, PendingEvents events, Predicate<Pending> selected);
 

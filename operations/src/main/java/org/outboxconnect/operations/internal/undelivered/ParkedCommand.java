@@ -86,7 +86,8 @@ public final class ParkedCommand {
   }
 
   /**
-   * One line of the output of {@code parked list}. The topic is null if this command cannot determine it, because it depends on the relay's setting {@code topic.pattern}.
+   * One line of the output of {@code parked list}. The topic is null if this command cannot
+   * determine it, because it depends on the relay's setting {@code topic.pattern}.
    */
   record Row(
       String id,
@@ -223,7 +224,9 @@ public final class ParkedCommand {
     @Override
     void planPending(Plan plan, String outbox, PendingEvents events, Predicate<Pending> selected) {
       Counts counts = Counts.of(events, true, selected, this::corrected);
-      // Refuse to change the aggregate ID of several events at once. The new ID can belong to a bucket that another polling relay reads. That relay might not begin with the first of the changed events, and could therefore send them out of order.
+      // Refuse to change the aggregate ID of several events at once. The new ID can belong to a
+      // bucket that another polling relay reads. That relay might not begin with the first of the
+      // changed events, and could therefore send them out of order.
       if (corrections.has("aggregate_id") && counts.total() > 1) {
         throw Corrections.refused(
             "Waiting events with another aggregate ID could arrive out of order",

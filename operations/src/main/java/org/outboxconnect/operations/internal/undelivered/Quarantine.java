@@ -18,7 +18,10 @@ import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.records.internal.header.HeaderSet;
 
-/** The records of the quarantine topic that belong to one outbox and are not resolved. A record is resolved once an operator has retried or discarded it. */
+/**
+ * The records of the quarantine topic that belong to one outbox and are not resolved. A record is
+ * resolved once an operator has retried or discarded it.
+ */
 final class Quarantine {
 
   /**
@@ -39,8 +42,11 @@ final class Quarantine {
   /**
    * One quarantined record.
    *
-   * @param key identifies the record, and is the same for all duplicates of the record. It is not the Kafka key. If a retried event is quarantined again, its new record has a different {@code key}
-   * @param id the event ID. A quarantined logical decoding message that contained no event has no event ID, so its {@code id} equals its {@code key}
+   * @param key identifies the record, and is the same for all duplicates of the record. It is not
+   *     the Kafka key. If a retried event is quarantined again, its new record has a different
+   *     {@code key}
+   * @param id the event ID. A quarantined logical decoding message that contained no event has no
+   *     event ID, so its {@code id} equals its {@code key}
    * @param payload the payload in the form in which the outbox stores it; null unless the
    *     constructor's {@code keepPayload} accepts the event's ID
    */
@@ -67,7 +73,10 @@ final class Quarantine {
     }
   }
 
-  /** Reads the outbox's unresolved records from the quarantine topic. An entry keeps its payload only if {@code keepPayload} returns true for the entry's ID. */
+  /**
+   * Reads the outbox's unresolved records from the quarantine topic. An entry keeps its payload
+   * only if {@code keepPayload} returns true for the entry's ID.
+   */
   Quarantine(Context context, Outbox outbox, String topic, Predicate<String> keepPayload)
       throws SQLException {
     this.database = context.database();
@@ -122,7 +131,9 @@ final class Quarantine {
   }
 
   /**
-   * Whether an entry belongs to the outbox whose schema and table name are in {@code origin}. If a logical decoding message contained no event, its entry names no table. Such an entry is treated as belonging to every outbox.
+   * Whether an entry belongs to the outbox whose schema and table name are in {@code origin}. If a
+   * logical decoding message contained no event, its entry names no table. Such an entry is treated
+   * as belonging to every outbox.
    */
   private static boolean isFrom(List<String> origin, Entry entry) {
     return entry.field("rule") != null
@@ -141,15 +152,17 @@ final class Quarantine {
   }
 
   /**
-   * Returns the entries in the order in which they were quarantined. For the events of one aggregate, that is the order in which they were written to the outbox.
+   * Returns the entries in the order in which they were quarantined. For the events of one
+   * aggregate, that is the order in which they were written to the outbox.
    */
   List<Entry> entries() {
     return pending.values().stream().sorted(Comparator.comparing(Entry::at)).toList();
   }
 
   /**
-   * Whether the topic has more unresolved entries than the number of quarantined events that this outbox's relay has reported in {@code outbox_status}. Records name their
-   * table but not their database, so the surplus entries may come from another service's database.
+   * Whether the topic has more unresolved entries than the number of quarantined events that this
+   * outbox's relay has reported in {@code outbox_status}. Records name their table but not their
+   * database, so the surplus entries may come from another service's database.
    */
   boolean mayHaveForeignEntries() {
     return pending.size() > reported;
@@ -183,7 +196,10 @@ final class Quarantine {
     return new Entry(entry.key(), entry.id(), entry.at(), aggregateId, headers, payload);
   }
 
-  /** Deletes the entry's row from the table {@code outbox_quarantined}, in the current transaction. {@link #whole} reads the oversized columns from that row. */
+  /**
+   * Deletes the entry's row from the table {@code outbox_quarantined}, in the current transaction.
+   * {@link #whole} reads the oversized columns from that row.
+   */
   void forget(Entry entry) throws SQLException {
     if (mayBeKept(entry)) {
       database.execute("DELETE" + KEPT.formatted(""), outbox.table(), entry.id());
@@ -197,7 +213,8 @@ final class Quarantine {
   }
 
   /**
-   * Records in the current transaction that an entry was retried or discarded. Returns false if another run of the command has already resolved the entry.
+   * Records in the current transaction that an entry was retried or discarded. Returns false if
+   * another run of the command has already resolved the entry.
    */
   boolean resolve(Entry entry, String outcome) throws SQLException {
     pending.remove(entry.key());
@@ -207,15 +224,18 @@ final class Quarantine {
   }
 
   /**
-   * Whether resolving the given entries would reset the count of quarantined events in {@code outbox_status}. That is the case if the count is above zero, and the topic has no other unresolved records.
+   * Whether resolving the given entries would reset the count of quarantined events in {@code
+   * outbox_status}. That is the case if the count is above zero, and the topic has no other
+   * unresolved records.
    */
   boolean isClearedBy(List<Entry> entries) {
     return reported > 0 && entries.size() == pending.size();
   }
 
   /**
-   * Lowers the count of quarantined events in {@code outbox_status} to the number of records that stay unresolved once the given entries are resolved. When the count reaches zero,
-   * the monitor's alert about quarantined events ends.
+   * Lowers the count of quarantined events in {@code outbox_status} to the number of records that
+   * stay unresolved once the given entries are resolved. When the count reaches zero, the monitor's
+   * alert about quarantined events ends.
    */
   void lowerCount(List<Entry> entries) throws SQLException {
     database.execute(

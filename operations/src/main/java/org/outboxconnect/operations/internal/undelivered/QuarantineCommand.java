@@ -119,7 +119,10 @@ public final class QuarantineCommand {
     }
   }
 
-  /** The base class of the commands that retry or discard quarantined events. It changes all selected events in one transaction. */
+  /**
+   * The base class of the commands that retry or discard quarantined events. It changes all
+   * selected events in one transaction.
+   */
   abstract static class Change extends OfOutbox {
     @Mixin Selection selection = new Selection();
     @Mixin private ChangeOptions change = new ChangeOptions();

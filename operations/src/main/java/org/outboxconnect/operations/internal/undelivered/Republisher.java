@@ -24,7 +24,11 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
       "DELETE FROM %s WHERE id = ?::uuid RETURNING aggregate_type, aggregate_id, event_type, payload::text, headers::text";
 
   /**
-   * Returns the name of the SQL function with which the event is written again. The name is the outbox table's name plus a suffix. The suffix is {@code _append} (the mode {@code RETAINED}) if the event replaces a retained row, and {@code _write} (the mode {@code TRANSIENT}) if it does not. A partitioned outbox always uses {@code _append}, because it does not support {@code TRANSIENT}.
+   * Returns the name of the SQL function with which the event is written again. The name is the
+   * outbox table's name plus a suffix. The suffix is {@code _append} (the mode {@code RETAINED}) if
+   * the event replaces a retained row, and {@code _write} (the mode {@code TRANSIENT}) if it does
+   * not. A partitioned outbox always uses {@code _append}, because it does not support {@code
+   * TRANSIENT}.
    */
   private static final String FUNCTION =
       """
@@ -34,7 +38,9 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
 
   /**
    * Writes an event again, with its corrections. If the event still has a retained row in the
-   * outbox, this method replaces that row and takes the event's values from it. The row is preferred to the record in the quarantine topic, because the row also has the values that were too large for that record.
+   * outbox, this method replaces that row and takes the event's values from it. The row is
+   * preferred to the record in the quarantine topic, because the row also has the values that were
+   * too large for that record.
    */
   void write(Entry entry) throws SQLException {
     if (!Selection.isUuid(entry.id())) {
@@ -117,7 +123,9 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
     putIfPresent(event, "aggregate_id", entry.aggregateId());
     putIfPresent(event, "payload", entry.payload());
     if (entry.field("headers.length") == null) {
-      // The quarantine record has the field headers.length only if the event's headers were omitted for being too large. This record does not have that field. If it has no headers either, the event's column "headers" was NULL, so use an empty JSON object.
+      // The quarantine record has the field headers.length only if the event's headers were omitted
+      // for being too large. This record does not have that field. If it has no headers either, the
+      // event's column "headers" was NULL, so use an empty JSON object.
       event.putIfAbsent("headers", "{}");
     }
     return event;

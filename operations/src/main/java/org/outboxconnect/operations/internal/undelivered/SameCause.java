@@ -29,7 +29,9 @@ import picocli.CommandLine.Option;
 
 /**
  * The option {@code --include-waiting} and its related options, which extend a selection of parked
- * events to the waiting events that would provably fail in the same way. A waiting event is an undelivered event that is not parked itself. It would fail in the same way as a parked event if both have the same values in every property that the violated validation rule checks.
+ * events to the waiting events that would provably fail in the same way. A waiting event is an
+ * undelivered event that is not parked itself. It would fail in the same way as a parked event if
+ * both have the same values in every property that the violated validation rule checks.
  */
 final class SameCause {
 
@@ -72,7 +74,9 @@ final class SameCause {
    * Returns a predicate that selects the filter's events, and the waiting events that have the same
    * faults. The predicate needs the events' content.
    *
-   * @param isDiscard whether the events are to be discarded. If so, and the outbox has a polling relay, a waiting event is selected only if a selected parked event blocks its aggregate. The other waiting events are left to the relay, whose current settings may accept them
+   * @param isDiscard whether the events are to be discarded. If so, and the outbox has a polling
+   *     relay, a waiting event is selected only if a selected parked event blocks its aggregate.
+   *     The other waiting events are left to the relay, whose current settings may accept them
    */
   Predicate<Pending> widen(CauseFilter filter, PendingEvents events, boolean isDiscard) {
     Set<String> blocked = new HashSet<>();
@@ -118,7 +122,9 @@ final class SameCause {
   }
 
   /**
-   * Refuses the command if {@code --max-bytes} is below the topic's {@code max.message.bytes}, because such a value would select valid events. If that comparison is not possible, this method only warns. Call it after {@link #widen}.
+   * Refuses the command if {@code --max-bytes} is below the topic's {@code max.message.bytes},
+   * because such a value would select valid events. If that comparison is not possible, this method
+   * only warns. Call it after {@link #widen}.
    */
   void verifyLimit(Plan plan) throws ExecutionException, InterruptedException {
     if (maxBytes == null) {
@@ -142,7 +148,10 @@ final class SameCause {
     }
   }
 
-  /** Returns those properties of an event that decide whether it would be parked for the given reason. The event's size is not included, because {@link #fits} checks it separately. */
+  /**
+   * Returns those properties of an event that decide whether it would be parked for the given
+   * reason. The event's size is not included, because {@link #fits} checks it separately.
+   */
   private List<?> inputs(String reason, Pending event) {
     Envelope envelope = envelopeOf(event);
     Envelope.Original record = envelope == null ? null : envelope.original();
@@ -191,8 +200,10 @@ final class SameCause {
   }
 
   /**
-   * Whether the event is small enough not to violate a size limit. This method measures only the value of the event's Kafka record. An event therefore counts as fitting if it exceeds the limit only when its key and headers are added. Such an event
-   * is not selected, and is left to the relay.
+   * Whether the event is small enough not to violate a size limit. This method measures only the
+   * value of the event's Kafka record. An event therefore counts as fitting if it exceeds the limit
+   * only when its key and headers are added. Such an event is not selected, and is left to the
+   * relay.
    */
   private boolean fits(String reason, Pending event) {
     if (maxBytes == null || !(isSizeRule(reason) || isSizeRefusal(reason))) {

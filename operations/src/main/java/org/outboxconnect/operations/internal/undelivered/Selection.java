@@ -18,7 +18,10 @@ final class Selection {
   @Option(names = "--all", description = "Everything in the list.")
   private boolean all;
 
-  /** Whether {@code --all} is given. Throws a usage error if the command line has both IDs and {@code --all}, or neither. */
+  /**
+   * Whether {@code --all} is given. Throws a usage error if the command line has both IDs and
+   * {@code --all}, or neither.
+   */
   boolean isAll() {
     if (all != ids.isEmpty()) {
       throw CommandException.usage("Give either IDs or --all", "the list command shows the IDs");
@@ -31,7 +34,8 @@ final class Selection {
   }
 
   /**
-   * Strips whitespace from an ID, and converts a UUID to lower case. An ID that is not a UUID keeps its case, because it contains a topic name or an LSN.
+   * Strips whitespace from an ID, and converts a UUID to lower case. An ID that is not a UUID keeps
+   * its case, because it contains a topic name or an LSN.
    */
   static String normalize(String id) {
     return isUuid(id.strip()) ? id.strip().toLowerCase(Locale.ROOT) : id.strip();
@@ -43,7 +47,8 @@ final class Selection {
 
   /**
    * Warns about each given ID that is not among the {@code found} ones, and so is not in the
-   * expected state, such as parked. A missing ID is not an error, because an earlier run of the command may already have retried or discarded that event.
+   * expected state, such as parked. A missing ID is not an error, because an earlier run of the
+   * command may already have retried or discarded that event.
    */
   void warnOfMissing(Collection<String> found, String state, Plan plan) {
     ids().stream()

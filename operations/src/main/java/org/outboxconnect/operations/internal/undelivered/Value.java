@@ -10,8 +10,10 @@ import org.outboxconnect.records.internal.header.Envelopes;
 /**
  * The value of a record, in a form that is safe to print.
  *
- * @param form how the value is shown: "text" or "base64". If there is no value to show, the form is "tombstone" or "unavailable"
- * @param envelope the topic and the other parts of the Kafka record, such as its key, that are stored together with the value. It is null unless the event names its own topic
+ * @param form how the value is shown: "text" or "base64". If there is no value to show, the form is
+ *     "tombstone" or "unavailable"
+ * @param envelope the topic and the other parts of the Kafka record, such as its key, that are
+ *     stored together with the value. It is null unless the event names its own topic
  */
 record Value(String form, @Nullable String text, @Nullable Envelope envelope) {
 

@@ -48,7 +48,9 @@ final class Format {
   }
 
   /**
-   * Formats an enum constant as lowercase words, and replaces "consumer" with "connector". In a verdict such as {@code NO_CONSUMER}, the consumer is the connector that reads the slot, and not a Kafka consumer.
+   * Formats an enum constant as lowercase words, and replaces "consumer" with "connector". In a
+   * verdict such as {@code NO_CONSUMER}, the consumer is the connector that reads the slot, and not
+   * a Kafka consumer.
    */
   static String words(Enum<?> constant) {
     return Words.label(constant).replace('_', ' ').replace("consumer", "connector");
@@ -70,7 +72,9 @@ final class Format {
    * unit, so that the result is, for example, {@code confirmed lag 1.2 GiB}.
    */
   static String evidence(Evidence evidence) {
-    // The number named made_anew_seconds is the time since the slot was recreated. That name is part of the released JSON format and cannot change there, so only the status page replaces it with a clearer name.
+    // The number named made_anew_seconds is the time since the slot was recreated. That name is
+    // part of the released JSON format and cannot change there, so only the status page replaces it
+    // with a clearer name.
     String name = evidence.name().replace("made_anew", "since_recreated").replace('_', ' ');
     if (name.endsWith(" bytes")) {
       return name.replaceFirst("bytes$", Human.bytes(evidence.value()));

@@ -29,14 +29,20 @@ public final class Html {
   /** The style sheet's hash, in the format of a content security policy. */
   public static final String STYLE_HASH = sha256(STYLE);
 
-  /** Matches the characters that could disguise a name on the page: control characters, and Unicode characters that change the direction of text. {@link #render} replaces them. */
+  /**
+   * Matches the characters that could disguise a name on the page: control characters, and Unicode
+   * characters that change the direction of text. {@link #render} replaces them.
+   */
   private static final Pattern MISLEADING =
       Pattern.compile(
           "[\\p{Cc}&&[^\\r\\n\\t]]|[\\u061C\\u200E\\u200F\\u202A-\\u202E\\u2066-\\u2069]");
 
   private Html() {}
 
-  /** The {@code render} method of a class that the template engine jte has generated from a template. */
+  /**
+   * The {@code render} method of a class that the template engine jte has generated from a
+   * template.
+   */
   interface Template<T> {
     void render(HtmlTemplateOutput out, HtmlInterceptor interceptor, T model);
   }

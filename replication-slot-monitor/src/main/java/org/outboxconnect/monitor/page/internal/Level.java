@@ -7,7 +7,10 @@ import org.outboxconnect.monitor.status.Finding;
 import org.outboxconnect.monitor.status.Words;
 import org.outboxconnect.monitor.verdict.Diagnosis;
 
-/** The urgency that the status page shows for an item, which is either a severity or "unknown". The constants are ordered from least to most urgent. Each level has its own colour, icon and word. */
+/**
+ * The urgency that the status page shows for an item, which is either a severity or "unknown". The
+ * constants are ordered from least to most urgent. Each level has its own colour, icon and word.
+ */
 enum Level {
   OK("OK", "1f7a43", Level.CIRCLE, "M7.5 12.5l3 3 6-6.5"),
   INFO("Info", "2468b2", Level.CIRCLE, "M12 7.5v.1M12 11v5.5"),
@@ -21,7 +24,10 @@ enum Level {
   final String word;
   private final String colour;
 
-  /** The SVG path of the icon's outline, in a box of 24 by 24. {@link #sign} is the path of the symbol inside that outline. */
+  /**
+   * The SVG path of the icon's outline, in a box of 24 by 24. {@link #sign} is the path of the
+   * symbol inside that outline.
+   */
   final String shape;
 
   final String sign;

@@ -5,8 +5,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A page of the manual, which is bundled in the monitor's jar as a Markdown file and served as HTML. The URL {@code /docs/a/b.md} serves the repository's file
- * {@code docs/a/b.md} or, if that is not bundled, its file {@code a/b.md}.
+ * A page of the manual, which is bundled in the monitor's jar as a Markdown file and served as
+ * HTML. The URL {@code /docs/a/b.md} serves the repository's file {@code docs/a/b.md} or, if that
+ * is not bundled, its file {@code a/b.md}.
  *
  * @param file the file's path in this project's source repository
  */
@@ -16,7 +17,8 @@ public record ManualPage(String file) {
   private static final String DOCS = "docs/";
 
   /**
-   * Matches the path of a page. The pattern allows no dot before the extension, so a path cannot use {@code ..} to leave the folder of the bundled pages.
+   * Matches the path of a page. The pattern allows no dot before the extension, so a path cannot
+   * use {@code ..} to leave the folder of the bundled pages.
    */
   private static final Pattern PATH = Pattern.compile("[\\w-]+(/[\\w-]+){0,8}\\.md");
 

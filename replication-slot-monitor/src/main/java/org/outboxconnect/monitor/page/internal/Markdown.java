@@ -43,7 +43,9 @@ final class Markdown extends AbstractVisitor {
   }
 
   /**
-   * Rewrites a relative link to the URL at which the monitor serves the linked page. If the linked file is not bundled in the monitor's jar, the link becomes plain text, followed by the file's path.
+   * Rewrites a relative link to the URL at which the monitor serves the linked page. If the linked
+   * file is not bundled in the monitor's jar, the link becomes plain text, followed by the file's
+   * path.
    */
   @Override
   public void visit(Link link) {
@@ -61,7 +63,8 @@ final class Markdown extends AbstractVisitor {
   }
 
   /**
-   * Replaces an image with its alternative text and its path. Images are not bundled in the jar, and the page's Content-Security-Policy header would block them.
+   * Replaces an image with its alternative text and its path. Images are not bundled in the jar,
+   * and the page's Content-Security-Policy header would block them.
    */
   @Override
   public void visit(Image image) {

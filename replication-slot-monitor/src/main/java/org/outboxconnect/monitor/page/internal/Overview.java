@@ -15,19 +15,27 @@ import org.outboxconnect.monitor.status.SlotStatus;
 import org.outboxconnect.monitor.status.Subject;
 import org.outboxconnect.monitor.verdict.FindingKind;
 
-/** Provides the data that the HTML template of the status page shows. Nothing is shown as OK unless current data says so. */
+/**
+ * Provides the data that the HTML template of the status page shows. Nothing is shown as OK unless
+ * current data says so.
+ */
 public final class Overview {
 
   final MonitorStatus status;
 
-  /** The findings, most urgent first. The incidents, outboxes and slots below are also sorted by urgency. An {@link Incident} is a finding together with the other findings that it causes. */
+  /**
+   * The findings, most urgent first. The incidents, outboxes and slots below are also sorted by
+   * urgency. An {@link Incident} is a finding together with the other findings that it causes.
+   */
   final List<Finding> findings;
 
   final List<Incident> incidents;
   final List<ServerOutbox> outboxes;
   final List<SlotStatus> slots;
 
-  /** Collects the findings, incidents, outboxes and slots of the status, and sorts them by urgency. */
+  /**
+   * Collects the findings, incidents, outboxes and slots of the status, and sorts them by urgency.
+   */
   public Overview(MonitorStatus status) {
     this.status = status;
     findings = status.findings().stream().sorted(Level.<Finding>urgentFirst(Level::of)).toList();
@@ -72,7 +80,10 @@ public final class Overview {
     };
   }
 
-  /** Lists the servers, outboxes and other monitored objects whose state the monitor cannot assess. Returns an empty string if there are none. */
+  /**
+   * Lists the servers, outboxes and other monitored objects whose state the monitor cannot assess.
+   * Returns an empty string if there are none.
+   */
   String unknown() {
     return Stream.of(
             findings.stream().filter(each -> each.kind().isUnknown()).map(Finding::subject),

@@ -13,7 +13,10 @@ import org.outboxconnect.monitor.history.SlotPoint;
 import org.outboxconnect.monitor.status.SlotStatus;
 
 /**
- * The chart of a slot's retained WAL, in an SVG box of 320 by 80. The chart shows past measurements. If the retained WAL is forecast to reach a size limit, the chart also shows a line from the last measurement to that limit. Only the measurements are drawn to scale on the time axis. The forecast line has a fixed width.
+ * The chart of a slot's retained WAL, in an SVG box of 320 by 80. The chart shows past
+ * measurements. If the retained WAL is forecast to reach a size limit, the chart also shows a line
+ * from the last measurement to that limit. Only the measurements are drawn to scale on the time
+ * axis. The forecast line has a fixed width.
  *
  * @param points the measurements of the retained WAL, oldest first; there are at least two
  * @param limit the size limit in bytes; null unless the retained WAL is forecast to reach it
@@ -23,7 +26,8 @@ record Trend(List<Point> points, @Nullable Double limit) {
   private static final int MAX_POINTS = 96;
 
   /**
-   * The smallest number of bytes that the full height of the chart can represent. It is the size of one WAL segment, so that a few bytes do not fill the chart.
+   * The smallest number of bytes that the full height of the chart can represent. It is the size of
+   * one WAL segment, so that a few bytes do not fill the chart.
    */
   private static final double MIN_SCALE = 16L << 20;
 
@@ -69,7 +73,9 @@ record Trend(List<Point> points, @Nullable Double limit) {
     return points.get(points.size() - 1);
   }
 
-  /** Converts the given points to SVG coordinates, as pairs of x and y that are separated by spaces. */
+  /**
+   * Converts the given points to SVG coordinates, as pairs of x and y that are separated by spaces.
+   */
   String coordinates(List<Point> some) {
     double width = limit == null ? 310 : 200;
     double span = Math.max(1, first().age().toMillis());

@@ -24,7 +24,8 @@ import org.outboxconnect.smt.internal.plugin.RecordHeaders;
 
 /**
  * Builds a record for the quarantine topic that contains only strings and fits the producer's size
- * limit. A value that is too long is replaced by its length and SHA-256. An instance builds only one record, and is used by only one thread.
+ * limit. A value that is too long is replaced by its length and SHA-256. An instance builds only
+ * one record, and is used by only one thread.
  */
 final class FlatRecord {
 
@@ -35,11 +36,15 @@ final class FlatRecord {
   private static final String GIVEN = "given";
   private static final int LONGEST_COLUMN = 16 * 1024;
 
-  /** The internal headers with which the task of {@code OutboxCdcSource} passes information to the SMTs. These headers are not copied to the quarantine record. */
+  /**
+   * The internal headers with which the task of {@code OutboxCdcSource} passes information to the
+   * SMTs. These headers are not copied to the quarantine record.
+   */
   private static final Set<String> NOTES =
       Set.of(PayloadFormat.MARKER, CloudEvents.SOURCE, SendTimes.EXPIRY_NOTE);
 
-  // The pieces, by name. A piece is a value, such as a column of the event's row, that may be left out if the record is too large.
+  // The pieces, by name. A piece is a value, such as a column of the event's row, that may be left
+  // out if the record is too large.
   private final Map<String, String> pieces = new LinkedHashMap<>();
   // The original bytes of each piece whose text only encodes those bytes, for example as Base64.
   private final Map<String, byte[]> originals = new HashMap<>();
@@ -49,7 +54,11 @@ final class FlatRecord {
   private PayloadFormat format = PayloadFormat.JSON;
   private boolean isIncomplete;
 
-  /** Starts the quarantine record with the headers of the record that it replaces. It skips the headers that only this plugin writes, which are those in {@link #NOTES} and those with the prefix {@code outbox.}. */
+  /**
+   * Starts the quarantine record with the headers of the record that it replaces. It skips the
+   * headers that only this plugin writes, which are those in {@link #NOTES} and those with the
+   * prefix {@code outbox.}.
+   */
   FlatRecord(Headers before) {
     for (Header header : before) {
       if (!header.key().startsWith(PREFIX) && !NOTES.contains(header.key())) {
@@ -76,7 +85,9 @@ final class FlatRecord {
   }
 
   /**
-   * Declares the format in which the payload column stores the record's value, such as Base64 for a binary payload, so that {@code OutboxConverter} decodes the value. If the column's text is not valid in this format, the quarantine record carries that text without decoding.
+   * Declares the format in which the payload column stores the record's value, such as Base64 for a
+   * binary payload, so that {@code OutboxConverter} decodes the value. If the column's text is not
+   * valid in this format, the quarantine record carries that text without decoding.
    */
   void valueHasFormat(PayloadFormat stored) {
     String value = pieces.get(VALUE);

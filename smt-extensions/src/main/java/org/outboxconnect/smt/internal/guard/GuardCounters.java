@@ -12,8 +12,10 @@ import org.outboxconnect.smt.internal.plugin.PluginCounters;
 import org.outboxconnect.smt.internal.row.ProbeFilter;
 
 /**
- * The counters of the SMT {@code OutboxGuard}. The guard quarantines events that violate one of its validation rules, and drops table operations other than inserts. The methods that count these cases return true the first time that a rule or an operation occurs, so that the guard logs only one warning for each.
- * Thread-safe.
+ * The counters of the SMT {@code OutboxGuard}. The guard quarantines events that violate one of its
+ * validation rules, and drops table operations other than inserts. The methods that count these
+ * cases return true the first time that a rule or an operation occurs, so that the guard logs only
+ * one warning for each. Thread-safe.
  */
 public final class GuardCounters {
 
@@ -62,7 +64,10 @@ public final class GuardCounters {
     passed.increment();
   }
 
-  /** Counts a quarantined event, and returns true if it is the first event that has violated this rule. */
+  /**
+   * Counts a quarantined event, and returns true if it is the first event that has violated this
+   * rule.
+   */
   public boolean quarantined(Rule rule) {
     Objects.requireNonNull(quarantined.get(rule)).increment();
     return seen.add(rule);

@@ -6,7 +6,11 @@ import org.apache.kafka.connect.data.SchemaBuilder;
 import org.apache.kafka.connect.data.Struct;
 import org.outboxconnect.smt.internal.wal.MessageRow;
 
-/** The Connect schemas that Debezium gives the change events of one outbox table. They are used to convert an event that was written as a logical decoding message into the change event of an insert. */
+/**
+ * The Connect schemas that Debezium gives the change events of one outbox table. They are used to
+ * convert an event that was written as a logical decoding message into the change event of an
+ * insert.
+ */
 record ChangeSchemas(String topic, Schema key, Schema row, Schema envelope) {
 
   private static final Schema UUID =
@@ -19,7 +23,8 @@ record ChangeSchemas(String topic, Schema key, Schema row, Schema envelope) {
    *
    * @param message the schema of a logical decoding message, from which the schemas of the fields
    *     {@code source} and {@code transaction} are taken
-   * @param topic the topic that Debezium gives the table's changes, before an SMT routes them to the event's topic
+   * @param topic the topic that Debezium gives the table's changes, before an SMT routes them to
+   *     the event's topic
    */
   static ChangeSchemas of(Schema message, String topic) {
     Schema key = SchemaBuilder.struct().name(topic + ".Key").field("id", UUID).build();
@@ -66,7 +71,9 @@ record ChangeSchemas(String topic, Schema key, Schema row, Schema envelope) {
   }
 
   /**
-   * Builds the change event for an insert of the given event, without the fields {@code source}, {@code transaction} and {@code ts_ms}. The caller copies those fields from the logical decoding message.
+   * Builds the change event for an insert of the given event, without the fields {@code source},
+   * {@code transaction} and {@code ts_ms}. The caller copies those fields from the logical decoding
+   * message.
    */
   Struct insertOf(MessageRow event, Struct emptyRow) {
     Struct after =

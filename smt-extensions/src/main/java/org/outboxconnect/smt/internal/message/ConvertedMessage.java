@@ -4,7 +4,8 @@ import org.apache.kafka.connect.source.SourceRecord;
 
 /**
  * The change record for a logical decoding message that the connector's task has already converted
- * to an insert, before the SMTs run. The SMT {@code OutboxMessage} recognizes such a record by this class. It passes the record on unchanged, but counts it in its metric of converted messages.
+ * to an insert, before the SMTs run. The SMT {@code OutboxMessage} recognizes such a record by this
+ * class. It passes the record on unchanged, but counts it in its metric of converted messages.
  */
 public final class ConvertedMessage extends SourceRecord {
 

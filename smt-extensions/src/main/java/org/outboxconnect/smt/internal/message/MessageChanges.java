@@ -14,9 +14,11 @@ import org.outboxconnect.smt.internal.wal.MessageTable;
  * Converts a logical decoding message that holds an event into the change record that Debezium
  * would produce for an insert of the same event into the outbox table.
  *
- * <p>The Connect schemas of the change record are created once per outbox and then reused, because later SMTs recognize a table by comparing schema objects with {@code ==}. Only the schemas of the last few outboxes are cached. The outbox name comes from the
- * message's prefix, and any database role can write messages with arbitrary prefixes, so an
- * unlimited cache could grow without bound. Thread-safe.
+ * <p>The Connect schemas of the change record are created once per outbox and then reused, because
+ * later SMTs recognize a table by comparing schema objects with {@code ==}. Only the schemas of the
+ * last few outboxes are cached. The outbox name comes from the message's prefix, and any database
+ * role can write messages with arbitrary prefixes, so an unlimited cache could grow without bound.
+ * Thread-safe.
  */
 public final class MessageChanges {
 
@@ -27,13 +29,18 @@ public final class MessageChanges {
 
   private final Function<Schema, Struct> structs;
 
-  /** Creates an instance that builds change records from Connect's ordinary {@link Struct} objects. */
+  /**
+   * Creates an instance that builds change records from Connect's ordinary {@link Struct} objects.
+   */
   public MessageChanges() {
     this(Struct::new);
   }
 
   /**
-   * Creates an instance that calls the given function to create the nested structs of a change record, which are the fields {@code after} and {@code source}. Connect validates all fields of such a struct again when the struct is put into the change record. To save that work, the function can return a subclass of {@link Struct} that skips this validation.
+   * Creates an instance that calls the given function to create the nested structs of a change
+   * record, which are the fields {@code after} and {@code source}. Connect validates all fields of
+   * such a struct again when the struct is put into the change record. To save that work, the
+   * function can return a subclass of {@link Struct} that skips this validation.
    */
   public MessageChanges(Function<Schema, Struct> structs) {
     this.structs = structs;
@@ -43,7 +50,9 @@ public final class MessageChanges {
    * Returns the change record for the message: a new record with the same headers, offset and time.
    *
    * @param message what {@link LogicalMessage#forOutbox} found in the record
-   * @param event the event that {@link LogicalMessage#row} has read from the message. That method returns an event only if the message's prefix names an outbox, so this method can rely on that name.
+   * @param event the event that {@link LogicalMessage#row} has read from the message. That method
+   *     returns an event only if the message's prefix names an outbox, so this method can rely on
+   *     that name.
    */
   public <R extends ConnectRecord<R>> R changeOf(
       R record, LogicalMessage message, MessageRow event) {

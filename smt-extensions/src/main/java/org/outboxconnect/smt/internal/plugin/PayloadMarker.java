@@ -12,10 +12,11 @@ import org.outboxconnect.records.internal.row.OutboxRow;
 
 /**
  * Carries an event's {@link PayloadFormat} from its row to {@code OutboxConverter}, as a Connect
- * header. If the payload is binary or a tombstone, the row's JSON column {@code headers} has a member that names this format, called the marker.
- * The connector's task copies this marker to a header of the record only if its connector uses that
- * converter. If an SMT finds the marker in the row but not in the record, nothing would decode the
- * payload, and its stored text would be published instead of the real value.
+ * header. If the payload is binary or a tombstone, the row's JSON column {@code headers} has a
+ * member that names this format, called the marker. The connector's task copies this marker to a
+ * header of the record only if its connector uses that converter. If an SMT finds the marker in the
+ * row but not in the record, nothing would decode the payload, and its stored text would be
+ * published instead of the real value.
  */
 public final class PayloadMarker {
 
@@ -39,7 +40,8 @@ public final class PayloadMarker {
   /**
    * Adds the marker for this format. If the event was written as a Kafka record through {@code
    * OutboxProducer}, this also adds one header that carries all headers of that original record.
-   * The original headers are not added separately, because Connect's header converter would alter them.
+   * The original headers are not added separately, because Connect's header converter would alter
+   * them.
    */
   public static void addTo(
       Headers headers, PayloadFormat format, Envelope.@Nullable Original original) {
@@ -50,10 +52,12 @@ public final class PayloadMarker {
   }
 
   /**
-   * Checks that the converter will decode the row's payload. That requires the record's headers to name the same format as the row.
+   * Checks that the converter will decode the row's payload. That requires the record's headers to
+   * name the same format as the row.
    *
-   * @throws DataException if the formats differ. The exception is thrown regardless of {@code on.violation}, the setting of {@code OutboxGuard} for invalid events, because
-   *     the fault is in the connector's configuration and the event is valid.
+   * @throws DataException if the formats differ. The exception is thrown regardless of {@code
+   *     on.violation}, the setting of {@code OutboxGuard} for invalid events, because the fault is
+   *     in the connector's configuration and the event is valid.
    */
   public static void requireNoted(OutboxRow row, Headers headers) {
     PayloadFormat format = HeaderSet.formatOf(row.textIfAny(Column.HEADERS));

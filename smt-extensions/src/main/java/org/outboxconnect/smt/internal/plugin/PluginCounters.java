@@ -8,9 +8,12 @@ import org.apache.kafka.common.metrics.PluginMetrics;
 
 /**
  * Counts what a plugin does, for the lifetime of the plugin. Connect shows the counters as metrics
- * of the group {@code plugins}, tagged with the connector, the task and the plugin's alias in the connector's configuration. Connect removes the metrics when it closes the plugin. If the plugin runs outside a Connect worker, the counters still count, but are not exposed.
+ * of the group {@code plugins}, tagged with the connector, the task and the plugin's alias in the
+ * connector's configuration. Connect removes the metrics when it closes the plugin. If the plugin
+ * runs outside a Connect worker, the counters still count, but are not exposed.
  *
- * <p>Counters are declared while the plugin is constructed; afterwards, many threads may safely increment them.
+ * <p>Counters are declared while the plugin is constructed; afterwards, many threads may safely
+ * increment them.
  */
 public final class PluginCounters {
 
@@ -46,9 +49,14 @@ public final class PluginCounters {
   }
 
   /**
-   * Registers all counters as metrics. A plugin calls this method from its {@code withPluginMetrics}, which Connect calls once.
+   * Registers all counters as metrics. A plugin calls this method from its {@code
+   * withPluginMetrics}, which Connect calls once.
    *
-   * <p>If a task cannot start because one of its plugins fails, Connect 4.1 to 4.4 does not close the plugins that it has already created. Their metrics stay registered until the worker exits, so the names are already taken when the task starts again. In that case, this method makes each name unique by adding the tag {@code start}, whose value counts from 2. The task can then run and have metrics once its configuration has been corrected.
+   * <p>If a task cannot start because one of its plugins fails, Connect 4.1 to 4.4 does not close
+   * the plugins that it has already created. Their metrics stay registered until the worker exits,
+   * so the names are already taken when the task starts again. In that case, this method makes each
+   * name unique by adding the tag {@code start}, whose value counts from 2. The task can then run
+   * and have metrics once its configuration has been corrected.
    */
   public void showIn(PluginMetrics metrics) {
     counters.forEach(

@@ -22,7 +22,10 @@ public final class PluginVersion {
     return Holder.CURRENT;
   }
 
-  /** Delays reading the resource until the first call of {@code current()}, so that loading a plugin class does no work. */
+  /**
+   * Delays reading the resource until the first call of {@code current()}, so that loading a plugin
+   * class does no work.
+   */
   private static final class Holder {
     private static final String CURRENT = read(PluginVersion.class.getResourceAsStream(RESOURCE));
   }

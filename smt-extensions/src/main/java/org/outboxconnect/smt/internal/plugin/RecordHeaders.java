@@ -32,8 +32,10 @@ public record RecordHeaders(Headers headers) implements PriorHeaders {
   }
 
   /**
-   * Returns a copy of the record's headers, with the headers in {@code set} added. The copy omits the existing headers that the set replaces, such as a header with the same name. If the replaced headers were kept, a header would have two values when {@code
-   * OutboxHeaders} is applied to a record again.
+   * Returns a copy of the record's headers, with the headers in {@code set} added. The copy omits
+   * the existing headers that the set replaces, such as a header with the same name. If the
+   * replaced headers were kept, a header would have two values when {@code OutboxHeaders} is
+   * applied to a record again.
    */
   public Headers with(HeaderSet set) {
     Headers result = new ConnectHeaders();

@@ -6,7 +6,10 @@ import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.MixedReleases;
 
 /**
- * Prevents a plugin from starting if its folder has jars of several releases of Outbox Connect. This check has its own class instead of being part of {@link PluginVersion}. Older releases also have {@link PluginVersion}, so that class could be loaded from an older jar in the folder, which lacks the check.
+ * Prevents a plugin from starting if its folder has jars of several releases of Outbox Connect.
+ * This check has its own class instead of being part of {@link PluginVersion}. Older releases also
+ * have {@link PluginVersion}, so that class could be loaded from an older jar in the folder, which
+ * lacks the check.
  */
 public final class SingleRelease {
 

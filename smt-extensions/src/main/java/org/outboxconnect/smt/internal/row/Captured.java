@@ -1,6 +1,9 @@
 package org.outboxconnect.smt.internal.row;
 
-/** Classifies a record that a connector has captured from the WAL. The record is an insert into an outbox, another change of an outbox, or not a change of a table at all. */
+/**
+ * Classifies a record that a connector has captured from the WAL. The record is an insert into an
+ * outbox, another change of an outbox, or not a change of a table at all.
+ */
 public sealed interface Captured {
 
   /**

@@ -59,7 +59,11 @@ public final class CapturedRow implements OutboxRow {
   }
 
   /**
-   * Reads a column's value, and returns null for an SQL NULL even if the column has a DEFAULT. {@code Struct.get} would return the default in that case. {@code Struct.getWithoutDefault} returns null, but it takes the field's name, which costs a map lookup. This method therefore calls the faster {@code get} first, and calls {@code getWithoutDefault} only if the result is the object that the field's schema holds as its default.
+   * Reads a column's value, and returns null for an SQL NULL even if the column has a DEFAULT.
+   * {@code Struct.get} would return the default in that case. {@code Struct.getWithoutDefault}
+   * returns null, but it takes the field's name, which costs a map lookup. This method therefore
+   * calls the faster {@code get} first, and calls {@code getWithoutDefault} only if the result is
+   * the object that the field's schema holds as its default.
    */
   private @Nullable Object value(Field field) {
     Object value = row.get(field);
@@ -68,7 +72,10 @@ public final class CapturedRow implements OutboxRow {
         : value;
   }
 
-  /** Returns a copy of Debezium's change event in which the row's column {@code id} has the given value. */
+  /**
+   * Returns a copy of Debezium's change event in which the row's column {@code id} has the given
+   * value.
+   */
   public Struct changeWithId(String id) {
     return copyOf(change).put("after", copyOf(row).put(Column.ID.toString(), id));
   }
@@ -104,7 +111,8 @@ public final class CapturedRow implements OutboxRow {
   }
 
   /**
-   * Returns the event's ID for use in error and log messages. The result is "unknown" if the column is missing, and "illegible" if the ID is long or unprintable.
+   * Returns the event's ID for use in error and log messages. The result is "unknown" if the column
+   * is missing, and "illegible" if the ID is long or unprintable.
    */
   @Override
   public String id() {

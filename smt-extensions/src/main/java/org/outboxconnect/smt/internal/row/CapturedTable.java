@@ -13,17 +13,20 @@ import org.outboxconnect.records.internal.row.Column;
 
 /**
  * Locates the parts of a row in the change events of one captured table, which need not be an
- * outbox. This class recognizes the schema of a change event, which Debezium calls the envelope, by its name and fields. It cannot use Debezium's classes for that, because Connect hides them from a plugin that is installed in another folder.
+ * outbox. This class recognizes the schema of a change event, which Debezium calls the envelope, by
+ * its name and fields. It cannot use Debezium's classes for that, because Connect hides them from a
+ * plugin that is installed in another folder.
  */
 final class CapturedTable {
 
   private static final String ENVELOPE_SUFFIX = ".Envelope";
 
   /**
-   * The two columns that identify an outbox. The other outbox columns are deliberately not required here. If a table lacks one of those other columns, for
-   * example because of the publication's column list, its events must fail with an error that names
-   * the column. If the table were treated as an unrelated table, its events would go to Debezium's
-   * topic for the table, where no consumer expects them, while the task stays RUNNING.
+   * The two columns that identify an outbox. The other outbox columns are deliberately not required
+   * here. If a table lacks one of those other columns, for example because of the publication's
+   * column list, its events must fail with an error that names the column. If the table were
+   * treated as an unrelated table, its events would go to Debezium's topic for the table, where no
+   * consumer expects them, while the task stays RUNNING.
    */
   private static final List<String> SIGNATURE = List.of("aggregate_type", "aggregate_id");
 
@@ -74,12 +77,18 @@ final class CapturedTable {
     return outbox;
   }
 
-  /** Returns Debezium's code for the operation, such as {@code c} for an insert, or the string "null" if the change has no code. */
+  /**
+   * Returns Debezium's code for the operation, such as {@code c} for an insert, or the string
+   * "null" if the change has no code.
+   */
   String operationOf(Struct change) {
     return String.valueOf(change.get(operation));
   }
 
-  /** Returns the row as it is after the change, or null if the change event has no such row, as for a delete. */
+  /**
+   * Returns the row as it is after the change, or null if the change event has no such row, as for
+   * a delete.
+   */
   @Nullable Struct rowOf(Struct change) {
     return change.get(after) instanceof Struct row ? row : null;
   }

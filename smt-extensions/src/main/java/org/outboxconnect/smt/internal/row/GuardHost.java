@@ -10,7 +10,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param validates whether the task parks invalid events, so that no invalid event reaches the
  *     guard
- * @param keeper stores the complete event in the database. The guard calls it if the event is too large to fit into the record that is sent to the quarantine topic. It throws if it cannot store the event.
+ * @param keeper stores the complete event in the database. The guard calls it if the event is too
+ *     large to fit into the record that is sent to the quarantine topic. It throws if it cannot
+ *     store the event.
  * @param remedy the instruction with which an error message tells the operator how to get past an
  *     event that has failed the task
  */
@@ -23,13 +25,17 @@ public record GuardHost(boolean validates, Consumer<CapturedRow> keeper, String 
           "set on.violation=quarantine on this SMT, as transforms.guard.on.violation in the presets, but first raise payload.max.bytes for an event that exceeds it, or its payload is lost");
   private static final ThreadLocal<@Nullable GuardHost> CURRENT = new ThreadLocal<>();
 
-  /** Makes the given services available to a guard that runs on the current thread. Null removes them. */
+  /**
+   * Makes the given services available to a guard that runs on the current thread. Null removes
+   * them.
+   */
   public static void setForThread(@Nullable GuardHost host) {
     CURRENT.set(host);
   }
 
   /**
-   * Returns the services that were set for the current thread. If the thread does not belong to a task of {@code OutboxCdcSource}, the result is a default that neither parks nor stores events.
+   * Returns the services that were set for the current thread. If the thread does not belong to a
+   * task of {@code OutboxCdcSource}, the result is a default that neither parks nor stores events.
    */
   public static GuardHost current() {
     GuardHost host = CURRENT.get();

@@ -3,8 +3,8 @@ package org.outboxconnect.smt.internal.row;
 import java.util.function.IntFunction;
 
 /**
- * A small cache that callers search by scanning all its entries, which is quicker than computing an entry again. The newest entry comes
- * first, and the oldest is evicted.
+ * A small cache that callers search by scanning all its entries, which is quicker than computing an
+ * entry again. The newest entry comes first, and the oldest is evicted.
  *
  * <p>Thread-safe, but if two threads add at once, one entry may be lost.
  *
@@ -21,7 +21,10 @@ public final class LastFew<E> {
   private final IntFunction<E[]> array;
   private volatile E[] entries; // add() replaces the array, and never changes it
 
-  /** Creates an empty cache. The argument creates an array of entries with a given length, for example {@code Entry[]::new}. */
+  /**
+   * Creates an empty cache. The argument creates an array of entries with a given length, for
+   * example {@code Entry[]::new}.
+   */
   public LastFew(IntFunction<E[]> array) {
     this.array = array;
     this.entries = array.apply(0);

@@ -9,7 +9,10 @@ import org.apache.kafka.connect.data.Struct;
 import org.slf4j.Logger;
 
 /**
- * Logs one warning if events pass through the SMT {@code OutboxHeaders} without being recognized as events. That has two possible causes. Debezium's EventRouter transform may have run first, and already routed the events. Or their table may have other column names than our outbox. Thread-safe.
+ * Logs one warning if events pass through the SMT {@code OutboxHeaders} without being recognized as
+ * events. That has two possible causes. Debezium's EventRouter transform may have run first, and
+ * already routed the events. Or their table may have other column names than our outbox.
+ * Thread-safe.
  */
 public final class Misplacement {
 
@@ -24,7 +27,10 @@ public final class Misplacement {
     this.log = log;
   }
 
-  /** Warns if the record has the header {@code id}, which shows that EventRouter has already routed it. Call this method for a record that was not recognized as an outbox insert. */
+  /**
+   * Warns if the record has the header {@code id}, which shows that EventRouter has already routed
+   * it. Call this method for a record that was not recognized as an outbox insert.
+   */
   public void warnIfRouted(ConnectRecord<?> record) {
     if (!warned.get() && record.headers().lastWithName("id") != null && !warned.getAndSet(true)) {
       log.warn(
@@ -33,7 +39,10 @@ public final class Misplacement {
     }
   }
 
-  /** Warns if the record's row looks like that of an outbox with other column names, such as {@code aggregateid}. Call this method for a record that was not recognized as an outbox insert. */
+  /**
+   * Warns if the record's row looks like that of an outbox with other column names, such as {@code
+   * aggregateid}. Call this method for a record that was not recognized as an outbox insert.
+   */
   public void warnIfOtherOutbox(ConnectRecord<?> record) {
     if (warned.get() || !(record.value() instanceof Struct change)) {
       return;

@@ -8,8 +8,11 @@ import org.apache.kafka.connect.errors.DataException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognizes outbox inserts among a connector's records. It inspects a record's Connect schema to find the table's columns, and caches the result for the last few schemas. The cache compares schemas by identity, because comparing their content would cost more than the cache saves. Comparing by identity works because a connector uses one schema object per table
- * until the table changes.
+ * Recognizes outbox inserts among a connector's records. It inspects a record's Connect schema to
+ * find the table's columns, and caches the result for the last few schemas. The cache compares
+ * schemas by identity, because comparing their content would cost more than the cache saves.
+ * Comparing by identity works because a connector uses one schema object per table until the table
+ * changes.
  *
  * <p>Thread-safe: if two threads meet a new schema at once, both inspect it, and one result is
  * kept.
@@ -35,11 +38,12 @@ public final class OutboxTables {
   }
 
   /**
-   * Classifies the record as an insert into an outbox, as another change of an outbox, or as not a change of a table.
+   * Classifies the record as an insert into an outbox, as another change of an outbox, or as not a
+   * change of a table.
    *
    * @throws DataException for a captured change of a table that is not an outbox; the message names
-   *     that table. Without this exception, such a record would go to Debezium's topic for that table while the
-   *     task stays RUNNING, or be dropped silently
+   *     that table. Without this exception, such a record would go to Debezium's topic for that
+   *     table while the task stays RUNNING, or be dropped silently
    */
   public Captured capturedBy(ConnectRecord<?> record) {
     if (!(record.value() instanceof Struct change)) {
@@ -70,7 +74,11 @@ public final class OutboxTables {
   }
 
   /**
-   * Whether the operation adds a row. A row that Debezium has read during a snapshot of the table (operation {@code r}) counts as an insert. The user has asked for that snapshot, and Debezium's EventRouter transform routes such a row like an insert. If the row did not count as an insert, it would end up on Debezium's topic for the table, where no event consumer sees it. If a snapshot sends an event again, consumers detect the duplicate by its ID.
+   * Whether the operation adds a row. A row that Debezium has read during a snapshot of the table
+   * (operation {@code r}) counts as an insert. The user has asked for that snapshot, and Debezium's
+   * EventRouter transform routes such a row like an insert. If the row did not count as an insert,
+   * it would end up on Debezium's topic for the table, where no event consumer sees it. If a
+   * snapshot sends an event again, consumers detect the duplicate by its ID.
    */
   private static boolean isInsert(String operation) {
     return operation.equals("c") || operation.equals("r");

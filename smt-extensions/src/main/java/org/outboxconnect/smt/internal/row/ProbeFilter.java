@@ -7,7 +7,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recognizes probes, so that an SMT can drop them. A probe is a test row that {@code OutboxCdcSource} inserts with the SQL function {@code outbox_cdc_probe}. That connector drops its probes itself, but some can still be in the slot when it is replaced by Debezium's {@code PostgresConnector}. Thread-safe.
+ * Recognizes probes, so that an SMT can drop them. A probe is a test row that {@code
+ * OutboxCdcSource} inserts with the SQL function {@code outbox_cdc_probe}. That connector drops its
+ * probes itself, but some can still be in the slot when it is replaced by Debezium's {@code
+ * PostgresConnector}. Thread-safe.
  */
 public final class ProbeFilter {
 
@@ -21,7 +24,10 @@ public final class ProbeFilter {
         counters.counter("probes-dropped-total", "Probes of OutboxCdcSource that were dropped");
   }
 
-  /** Returns true if the row is a probe, which the caller must drop. Each probe is counted and logged. */
+  /**
+   * Returns true if the row is a probe, which the caller must drop. Each probe is counted and
+   * logged.
+   */
   public boolean drops(CapturedRow row) {
     if (!isProbe(row)) {
       return false;

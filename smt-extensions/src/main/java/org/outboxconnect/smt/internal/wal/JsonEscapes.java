@@ -1,7 +1,10 @@
 package org.outboxconnect.smt.internal.wal;
 
 /**
- * Checks that PostgreSQL's type jsonb could store the escape sequences of a JSON text. JSON allows two kinds of Unicode escape that stand for no usable character. One is an unpaired surrogate, which becomes a question mark when it is encoded for Kafka. The other is {@code U+0000}, which PostgreSQL cannot store in text.
+ * Checks that PostgreSQL's type jsonb could store the escape sequences of a JSON text. JSON allows
+ * two kinds of Unicode escape that stand for no usable character. One is an unpaired surrogate,
+ * which becomes a question mark when it is encoded for Kafka. The other is {@code U+0000}, which
+ * PostgreSQL cannot store in text.
  */
 final class JsonEscapes {
 
@@ -12,7 +15,8 @@ final class JsonEscapes {
   /**
    * Whether jsonb could store every escape in the text.
    *
-   * @param json valid JSON that was decoded from UTF-8. Decoding cannot produce an unpaired surrogate, so such a surrogate can appear only as an escape.
+   * @param json valid JSON that was decoded from UTF-8. Decoding cannot produce an unpaired
+   *     surrogate, so such a surrogate can appear only as an escape.
    */
   static boolean areOfJsonb(String json) {
     int at = json.indexOf('\\');
@@ -30,7 +34,8 @@ final class JsonEscapes {
   }
 
   /**
-   * Returns the length of the Unicode escape at this index, or of both escapes if a surrogate pair begins there. Returns 0 for {@code U+0000} or an unpaired surrogate.
+   * Returns the length of the Unicode escape at this index, or of both escapes if a surrogate pair
+   * begins there. Returns 0 for {@code U+0000} or an unpaired surrogate.
    */
   private static int lengthOfCharacter(String json, int at) {
     char first = unit(json, at);

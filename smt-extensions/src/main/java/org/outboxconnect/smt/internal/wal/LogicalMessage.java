@@ -53,9 +53,10 @@ public final class LogicalMessage {
   }
 
   /**
-   * Returns the event that the message contains, or empty if the message is not in the form that the SQL function {@code outbox_emit} writes. A
-   * non-transactional message is not an event either, because it is sent even if its transaction
-   * rolls back. Such a message is recognized by the fact that Debezium gives it no transaction ID.
+   * Returns the event that the message contains, or empty if the message is not in the form that
+   * the SQL function {@code outbox_emit} writes. A non-transactional message is not an event
+   * either, because it is sent even if its transaction rolls back. Such a message is recognized by
+   * the fact that Debezium gives it no transaction ID.
    *
    * @throws DataException see {@link #content()}
    */
@@ -83,7 +84,8 @@ public final class LogicalMessage {
   }
 
   /**
-   * Returns the field {@code source} of Debezium's record. It names the connector, the database, the transaction and the LSN, but no table.
+   * Returns the field {@code source} of Debezium's record. It names the connector, the database,
+   * the transaction and the LSN, but no table.
    */
   public Struct source() {
     return source;
@@ -107,7 +109,8 @@ public final class LogicalMessage {
    * Returns a copy of the content as it was written. The content can be any bytes, and can be
    * empty.
    *
-   * @throws DataException if Debezium delivers the content as text instead of bytes. The cause is the connector's setting {@code binary.handling.mode}, and not the message.
+   * @throws DataException if Debezium delivers the content as text instead of bytes. The cause is
+   *     the connector's setting {@code binary.handling.mode}, and not the message.
    */
   public byte[] content() {
     ByteBuffer buffer = buffer();

@@ -6,9 +6,11 @@ import org.outboxconnect.records.internal.header.JsonCursor;
 import org.outboxconnect.records.internal.header.JsonSyntaxException;
 
 /**
- * The columns of one event that the SQL function {@code outbox_emit} has written into a logical decoding message. The message's content is one JSON object with six members, in the order of this record's components, and with no whitespace between them. The last two
- * members, headers and payload, are in the text format of jsonb. Headers and payload are copied
- * verbatim, never reformatted.
+ * The columns of one event that the SQL function {@code outbox_emit} has written into a logical
+ * decoding message. The message's content is one JSON object with six members, in the order of this
+ * record's components, and with no whitespace between them. The last two members, headers and
+ * payload, are in the text format of jsonb. Headers and payload are copied verbatim, never
+ * reformatted.
  *
  * <p>Nothing else is accepted as an event: no other order, no whitespace between members, no extra
  * or missing member, no byte before or after. A text that differs was not written by {@code

@@ -14,7 +14,10 @@ public record MessageTable(String schema, String table) {
 
   static final String PREFIX = "outbox.";
 
-  /** The maximum length of a schema or table name, in characters. PostgreSQL's identifiers have at most 63 bytes, so they cannot have more than 63 characters. */
+  /**
+   * The maximum length of a schema or table name, in characters. PostgreSQL's identifiers have at
+   * most 63 bytes, so they cannot have more than 63 characters.
+   */
   private static final int MAX_LENGTH = 63;
 
   /**
@@ -27,7 +30,8 @@ public record MessageTable(String schema, String table) {
 
   /**
    * Parses a prefix. Empty unless it has exactly the form {@code outbox.<schema>.<table>} with
-   * valid names. If the text after {@code outbox.} has several dots, the first of them separates the schema from the table.
+   * valid names. If the text after {@code outbox.} has several dots, the first of them separates
+   * the schema from the table.
    */
   static Optional<MessageTable> of(String prefix) {
     int dot = prefix.indexOf('.', PREFIX.length());

@@ -2,7 +2,10 @@ package org.outboxconnect.smt.internal.wal;
 
 import org.outboxconnect.contract.internal.TerminalText;
 
-/** Makes untrusted text safe for an error message or a log line. The result has a limited length and no line breaks. */
+/**
+ * Makes untrusted text safe for an error message or a log line. The result has a limited length and
+ * no line breaks.
+ */
 final class PrintableText {
 
   private static final int MAX_LENGTH = 128;
@@ -10,7 +13,8 @@ final class PrintableText {
   private PrintableText() {}
 
   /**
-   * Escapes unprintable characters. Text that is too long is truncated, and its original length is appended to the result.
+   * Escapes unprintable characters. Text that is too long is truncated, and its original length is
+   * appended to the result.
    */
   static String of(String text) {
     StringBuilder printable = new StringBuilder();

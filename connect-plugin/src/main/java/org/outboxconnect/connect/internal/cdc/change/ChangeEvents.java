@@ -13,7 +13,10 @@ import org.outboxconnect.connect.internal.CheckedStruct;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
 /**
- * Creates change events in Debezium's format for events that Debezium has not read. These are fallback rows, and the events of the direct reader, which decodes the WAL without Debezium. The change events contain only the fields that the SMTs read. That is enough for the SMTs to produce the same bytes as from Debezium's own change events.
+ * Creates change events in Debezium's format for events that Debezium has not read. These are
+ * fallback rows, and the events of the direct reader, which decodes the WAL without Debezium. The
+ * change events contain only the fields that the SMTs read. That is enough for the SMTs to produce
+ * the same bytes as from Debezium's own change events.
  */
 public final class ChangeEvents {
 
@@ -60,7 +63,9 @@ public final class ChangeEvents {
           .build();
 
   /**
-   * A database table, together with the Connect schema of its change events ({@code envelope}). Reuse the instance while the table's definition is unchanged, because the SMTs keep caches whose key is the {@code Schema} instance.
+   * A database table, together with the Connect schema of its change events ({@code envelope}).
+   * Reuse the instance while the table's definition is unchanged, because the SMTs keep caches
+   * whose key is the {@code Schema} instance.
    */
   public record Table(
       String schema, String name, List<ColumnType> types, String topic, Schema envelope) {}
@@ -150,7 +155,10 @@ public final class ChangeEvents {
   }
 
   /**
-   * Repairs an envelope, which is the Connect schema of a change event. Debezium makes every column optional if it cannot find the table, for example because the table was dropped. In that case, this method returns a copy of the envelope with the usual column definitions of an outbox table. If Debezium has found the table, the envelope is returned unchanged.
+   * Repairs an envelope, which is the Connect schema of a change event. Debezium makes every column
+   * optional if it cannot find the table, for example because the table was dropped. In that case,
+   * this method returns a copy of the envelope with the usual column definitions of an outbox
+   * table. If Debezium has found the table, the envelope is returned unchanged.
    */
   public static Schema withOutboxColumns(Schema envelope) {
     Schema row = envelope.field("after").schema();
@@ -174,7 +182,10 @@ public final class ChangeEvents {
     return changed.build();
   }
 
-  /** Returns a copy of an insert's record, whose value has the schema that {@link #withOutboxColumns} has returned. */
+  /**
+   * Returns a copy of an insert's record, whose value has the schema that {@link
+   * #withOutboxColumns} has returned.
+   */
   public static SourceRecord withEnvelope(SourceRecord insert, Schema envelope) {
     return insert.newRecord(
         insert.topic(),

@@ -27,14 +27,19 @@ import org.outboxconnect.smt.internal.plugin.RecordHeaders;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.internal.wal.MessageRow;
 
-/** Reads an event's properties, such as its size, topic and aggregate, from a change event in Debezium's format. The change event contains either a row or a logical decoding message. No SMT has validated it yet, so it may be malformed. */
+/**
+ * Reads an event's properties, such as its size, topic and aggregate, from a change event in
+ * Debezium's format. The change event contains either a row or a logical decoding message. No SMT
+ * has validated it yet, so it may be malformed.
+ */
 public final class ChangeInspector implements EventInspector {
 
   private static final List<String> SENT_COLUMNS = List.of("aggregate_id", "event_type", "headers");
 
   /**
    * Finds the ID and aggregate type at the start of a logical decoding message, without parsing the
-   * rest. The pattern is needed when the task (in {@code ChangeFilter}) has not converted a message to a row, and leaves the parsing to the SMT {@code OutboxMessage}.
+   * rest. The pattern is needed when the task (in {@code ChangeFilter}) has not converted a message
+   * to a row, and leaves the parsing to the SMT {@code OutboxMessage}.
    */
   private static final Pattern MESSAGE_START =
       Pattern.compile("\\{\"id\":\"([^\"]*)\",\"aggregate_type\":\"([^\"]*)\"");
@@ -164,8 +169,10 @@ public final class ChangeInspector implements EventInspector {
   }
 
   /**
-   * Returns the record's {@link Envelope}, or null if the record has none. An event that names its own topic stores an envelope as its payload, and the envelope contains the topic and the real value. The result is also null until {@link PayloadFormats#note} has noted the
-   * record's format in its headers.
+   * Returns the record's {@link Envelope}, or null if the record has none. An event that names its
+   * own topic stores an envelope as its payload, and the envelope contains the topic and the real
+   * value. The result is also null until {@link PayloadFormats#note} has noted the record's format
+   * in its headers.
    */
   @SuppressWarnings(
       "ReferenceEquality") // The cache compares records by identity, because equals costs more than
@@ -195,14 +202,17 @@ public final class ChangeInspector implements EventInspector {
     try {
       return name(connector.topicOf(route));
     } catch (IllegalArgumentException invalidRouter) {
-      // The topic cannot be computed, because the settings of the SMT EventRouter are invalid. The error can be ignored here, because that SMT reports it.
+      // The topic cannot be computed, because the settings of the SMT EventRouter are invalid. The
+      // error can be ignored here, because that SMT reports it.
       return route;
     }
   }
 
   /**
    * Whether the record is a test event, which {@code outboxctl} writes to check delivery. A
-   * malformed logical decoding message never counts as a test event, even if it has the aggregate type of a test event. The reason is that the task may skip a test event, whereas a malformed message must reach {@code OutboxGuard}, the SMT that validates events.
+   * malformed logical decoding message never counts as a test event, even if it has the aggregate
+   * type of a test event. The reason is that the task may skip a test event, whereas a malformed
+   * message must reach {@code OutboxGuard}, the SMT that validates events.
    */
   public static boolean isTestEvent(SourceRecord record) {
     return TopicNaming.TEST_TYPE.equals(text(record, "aggregate_type", 2))

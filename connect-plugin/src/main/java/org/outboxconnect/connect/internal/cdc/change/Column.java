@@ -6,8 +6,11 @@ import org.apache.kafka.connect.data.SchemaBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a column is required, and its default value. Debezium puts both into the column's Connect schema. A converter with schemas enabled writes that schema into each record, including the record's key, whose bytes select the partition. The schema must therefore be the same whether an event comes from Debezium, from the direct reader (which
- * decodes the WAL without Debezium) or from a query of a table.
+ * Whether a column is required, and its default value. Debezium puts both into the column's Connect
+ * schema. A converter with schemas enabled writes that schema into each record, including the
+ * record's key, whose bytes select the partition. The schema must therefore be the same whether an
+ * event comes from Debezium, from the direct reader (which decodes the WAL without Debezium) or
+ * from a query of a table.
  *
  * @param defaultSql the default expression, as the catalog prints it
  */

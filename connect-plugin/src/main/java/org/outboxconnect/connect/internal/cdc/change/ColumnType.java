@@ -67,9 +67,10 @@ public enum ColumnType {
   }
 
   /**
-   * Returns the default value that Debezium derives from a column's default expression. Debezium does not evaluate the expression. For a function call, the default value is a placeholder such as 0 or the empty
-   * string. For any other expression, it is the first quoted text, or the whole expression if
-   * nothing is quoted.
+   * Returns the default value that Debezium derives from a column's default expression. Debezium
+   * does not evaluate the expression. For a function call, the default value is a placeholder such
+   * as 0 or the empty string. For any other expression, it is the first quoted text, or the whole
+   * expression if nothing is quoted.
    */
   @Nullable Object defaultOf(String sql) {
     if (sql.startsWith("NULL::")) {
@@ -108,7 +109,10 @@ public enum ColumnType {
     };
   }
 
-  /** Returns the column type that has this Connect schema. The comparison ignores whether the schema is optional or has a default. */
+  /**
+   * Returns the column type that has this Connect schema. The comparison ignores whether the schema
+   * is optional or has a default.
+   */
   public static ColumnType of(Schema schema) {
     return Stream.of(values())
         .filter(type -> type.schema().type() == schema.type())

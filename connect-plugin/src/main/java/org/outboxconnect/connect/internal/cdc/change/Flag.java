@@ -3,14 +3,17 @@ package org.outboxconnect.connect.internal.cdc.change;
 import org.apache.kafka.connect.source.SourceRecord;
 
 /**
- * A flag, which is a row of the table {@code outbox_fallback}. A flag marks a row of an outbox table as a fallback row. The relay must read such a row from the outbox table, because it is possible that no slot can deliver the row's insert.
+ * A flag, which is a row of the table {@code outbox_fallback}. A flag marks a row of an outbox
+ * table as a fallback row. The relay must read such a row from the outbox table, because it is
+ * possible that no slot can deliver the row's insert.
  */
 public record Flag(Table table, long lsn, long position, String id) {
 
   /**
    * The outbox table that contains the flagged row.
    *
-   * @param installation the quoted name of the database schema whose table {@code outbox_registry} lists this outbox
+   * @param installation the quoted name of the database schema whose table {@code outbox_registry}
+   *     lists this outbox
    */
   public record Table(String installation, String schema, String name) {
     public String plainName() {

@@ -17,7 +17,11 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.internal.wal.MessageRow;
 
 /**
- * Adds internal headers, called notes, to each record before the SMTs get it. The first note says whether the event is binary or a tombstone (see {@link PayloadMarker}). The second contains the event's CloudEvents attribute {@code source}. The third is for a record whose timestamp is the time at which the application sent it to the outbox. That note says when the timestamp becomes too old to be used (see {@link SendTimes}).
+ * Adds internal headers, called notes, to each record before the SMTs get it. The first note says
+ * whether the event is binary or a tombstone (see {@link PayloadMarker}). The second contains the
+ * event's CloudEvents attribute {@code source}. The third is for a record whose timestamp is the
+ * time at which the application sent it to the outbox. That note says when the timestamp becomes
+ * too old to be used (see {@link SendTimes}).
  */
 public final class PayloadFormats {
 
@@ -56,7 +60,9 @@ public final class PayloadFormats {
     if (format == PayloadFormat.BYTES && headers != null && headers.contains(Envelope.SENT_AT)) {
       noteExpiry(record, headers);
     }
-    // Note the CloudEvents source for the SMT OutboxGuard. When OutboxGuard checks the size of a record, it has to include the CloudEvents headers that the SMT OutboxHeaders adds. OutboxGuard cannot see the settings of OutboxHeaders, so it needs this note.
+    // Note the CloudEvents source for the SMT OutboxGuard. When OutboxGuard checks the size of a
+    // record, it has to include the CloudEvents headers that the SMT OutboxHeaders adds.
+    // OutboxGuard cannot see the settings of OutboxHeaders, so it needs this note.
     if (!cloudEventsSource.isEmpty() && ChangeInspector.field(record.value(), "source") != null) {
       record.headers().addString(CloudEvents.SOURCE, cloudEventsSource);
     }
@@ -71,7 +77,9 @@ public final class PayloadFormats {
   }
 
   /**
-   * Returns the event's column {@code headers}. A logical decoding message is parsed only if {@link #mayHaveMarker} finds the marker of a binary payload or a tombstone in it. For any other message, this method returns null.
+   * Returns the event's column {@code headers}. A logical decoding message is parsed only if {@link
+   * #mayHaveMarker} finds the marker of a binary payload or a tombstone in it. For any other
+   * message, this method returns null.
    */
   private static @Nullable String headersOf(SourceRecord record) {
     if (ChangeInspector.field(record.value(), "after") instanceof Struct row) {

@@ -10,9 +10,19 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
 /**
- * The position of a change in the slot's stream. A position is also a map, which serves as the Connect offset of the change's record. The slot is read either by Debezium or by the direct reader, which decodes the WAL without Debezium. The offset has Debezium's format with a few more keys, so each reader can continue from the other reader's offset. A number that is missing from an offset is read as 0. The map's entries are created only on demand, because Connect reads the offsets of only a few records.
+ * The position of a change in the slot's stream. A position is also a map, which serves as the
+ * Connect offset of the change's record. The slot is read either by Debezium or by the direct
+ * reader, which decodes the WAL without Debezium. The offset has Debezium's format with a few more
+ * keys, so each reader can continue from the other reader's offset. A number that is missing from
+ * an offset is read as 0. The map's entries are created only on demand, because Connect reads the
+ * offsets of only a few records.
  *
- * <p>An LSN alone does not identify a change, because several changes of a transaction can share an LSN. Rows that a {@code COPY} inserts can share one WAL record, and their LSN is the start of that record. The LSN of a logical decoding message is the end of its WAL record, so at most one message can have the same LSN as those rows. PostgreSQL may decode that message before or after the rows. A position therefore counts the rows of its LSN, and separately notes whether the message has been streamed.
+ * <p>An LSN alone does not identify a change, because several changes of a transaction can share an
+ * LSN. Rows that a {@code COPY} inserts can share one WAL record, and their LSN is the start of
+ * that record. The LSN of a logical decoding message is the end of its WAL record, so at most one
+ * message can have the same LSN as those rows. PostgreSQL may decode that message before or after
+ * the rows. A position therefore counts the rows of its LSN, and separately notes whether the
+ * message has been streamed.
  */
 public final class Position extends AbstractMap<String, Object> {
 
@@ -33,7 +43,8 @@ public final class Position extends AbstractMap<String, Object> {
   private static final String LAST_HELD = "outbox_held.";
 
   /**
-   * Identifies the {@code Session} that has read a change. A session lasts for one connection to the slot.
+   * Identifies the {@code Session} that has read a change. A session lasts for one connection to
+   * the slot.
    *
    * @param source the slot and the publication
    * @param startLsn where the slot was when the session began
@@ -44,7 +55,8 @@ public final class Position extends AbstractMap<String, Object> {
    * The transaction of a change.
    *
    * @param id 0 for a message outside a transaction
-   * @param previousCommit an LSN up to which the stream is complete. Every transaction that committed before that LSN was streamed before this transaction.
+   * @param previousCommit an LSN up to which the stream is complete. Every transaction that
+   *     committed before that LSN was streamed before this transaction.
    */
   public record Transaction(long id, long commitMicros, long previousCommit) {}
 
@@ -58,10 +70,16 @@ public final class Position extends AbstractMap<String, Object> {
   private final long lsn;
   private final @Nullable Object type;
 
-  /** The number of the transaction's rows with this LSN that have been streamed, up to and including this change. */
+  /**
+   * The number of the transaction's rows with this LSN that have been streamed, up to and including
+   * this change.
+   */
   private final long rows;
 
-  /** Whether this change is a logical decoding message, or follows a message that has the same LSN and transaction. */
+  /**
+   * Whether this change is a logical decoding message, or follows a message that has the same LSN
+   * and transaction.
+   */
   private final boolean hasMessage;
 
   private final @Nullable Origin origin;
@@ -107,7 +125,10 @@ public final class Position extends AbstractMap<String, Object> {
     return of(Map.of(TRANSACTION, transactionId, MICROS, commitMicros, COMMIT_LSN, endLsn));
   }
 
-  /** Returns the position of the change that follows this position, given the offset that Debezium has supplied for that change. */
+  /**
+   * Returns the position of the change that follows this position, given the offset that Debezium
+   * has supplied for that change.
+   */
   public Position next(Map<String, ?> offset, Origin reader) {
     return next(offset, transactionOf(offset), number(offset, LSN), offset.get(TYPE), reader);
   }
@@ -118,7 +139,8 @@ public final class Position extends AbstractMap<String, Object> {
   }
 
   /**
-   * Returns the next position, and numbers the rows that share an LSN. Streaming always starts at the beginning of a transaction, so a row gets the same number each time the slot delivers it.
+   * Returns the next position, and numbers the rows that share an LSN. Streaming always starts at
+   * the beginning of a transaction, so a row gets the same number each time the slot delivers it.
    */
   private Position next(
       Map<String, ?> offset,
@@ -162,7 +184,10 @@ public final class Position extends AbstractMap<String, Object> {
     return lsn;
   }
 
-  /** Returns the LSN that can be confirmed to the slot once this change has been delivered. Every transaction that committed before that LSN was streamed before this change. */
+  /**
+   * Returns the LSN that can be confirmed to the slot once this change has been delivered. Every
+   * transaction that committed before that LSN was streamed before this change.
+   */
   public long commitLsn() {
     return Math.max(transaction.previousCommit, origin == null ? 0 : origin.startLsn);
   }
@@ -180,14 +205,19 @@ public final class Position extends AbstractMap<String, Object> {
     return transaction.id + "/" + lsn + "/" + (MESSAGE.equals(type) ? 0 : rows);
   }
 
-  /** Whether this position is the same as the position {@code later}, or precedes that position in the same transaction. */
+  /**
+   * Whether this position is the same as the position {@code later}, or precedes that position in
+   * the same transaction.
+   */
   public boolean isCoveredBy(Position later) {
     if (!isIn(later.transaction) || "BEGIN".equals(later.type)) {
       return false;
     } else if (lsn != later.lsn) {
       return lsn < later.lsn;
     } else if (MESSAGE.equals(type)) {
-      // This change is a message with the same LSN as the later offset, so it is covered if that offset has the flag hasMessage. An offset that another release has written may lack the flag. The message is then sent again as a duplicate.
+      // This change is a message with the same LSN as the later offset, so it is covered if that
+      // offset has the flag hasMessage. An offset that another release has written may lack the
+      // flag. The message is then sent again as a duplicate.
       return later.hasMessage;
     } else if (later.rows > 0 || later.hasMessage) {
       return rows <= later.rows;
@@ -204,7 +234,10 @@ public final class Position extends AbstractMap<String, Object> {
   }
 
   /**
-   * Notes in the offset the last event that the relay has stored in {@code outbox_held} instead of sending it. A session that resumes at this offset skips the held events in the slot. That is safe only if the database has not lost those events, and the note lets the session check this. Call this method before Connect gets the record.
+   * Notes in the offset the last event that the relay has stored in {@code outbox_held} instead of
+   * sending it. A session that resumes at this offset skips the held events in the slot. That is
+   * safe only if the database has not lost those events, and the note lets the session check this.
+   * Call this method before Connect gets the record.
    *
    * @param byInstallation the sequence number of the last held event, for each installation (a
    *     schema in which the outbox migrations ran)
@@ -225,7 +258,8 @@ public final class Position extends AbstractMap<String, Object> {
 
   /**
    * Whether the offset comes from this connector's slot and publication, or from Debezium, whose
-   * offsets name neither. An offset from another slot or publication does not show which events this connector has delivered.
+   * offsets name neither. An offset from another slot or publication does not show which events
+   * this connector has delivered.
    */
   public boolean isFrom(CdcConfig config) {
     return isFromDebezium() || source(config).equals(get(SOURCE));

@@ -60,7 +60,10 @@ public final class CdcConfig {
     parsed = new AbstractConfig(definition(), given, false);
   }
 
-  /** Returns the definition of the connector's keys. Each call creates a new {@code ConfigDef}, because Connect may add keys to it. */
+  /**
+   * Returns the definition of the connector's keys. Each call creates a new {@code ConfigDef},
+   * because Connect may add keys to it.
+   */
   public static ConfigDef definition() {
     Validator text = new ConfigDef.NonEmptyString();
     Group database = new Group(new ConfigDef(), "Database", Importance.HIGH);
@@ -253,7 +256,11 @@ public final class CdcConfig {
     return parsed.getString(TOPIC_PREFIX);
   }
 
-  /** Returns the source partition, which is the key under which Connect stores the offset. It is the same as Debezium's, so that this connector and Debezium's {@code PostgresConnector} can read each other's offset. */
+  /**
+   * Returns the source partition, which is the key under which Connect stores the offset. It is the
+   * same as Debezium's, so that this connector and Debezium's {@code PostgresConnector} can read
+   * each other's offset.
+   */
   public Map<String, String> sourcePartition() {
     return Map.of("server", topicPrefix());
   }
@@ -283,7 +290,10 @@ public final class CdcConfig {
   }
 
   /**
-   * The maximum number of records in a batch. Like {@link #batchBytes} and {@link #idleWait}, this limit applies only if the task hands a batch to Connect as soon as the replication socket has no more data. The task does that with {@code reader=direct}, which decodes the WAL without Debezium, and when it runs Debezium with {@code fast.path.enabled}.
+   * The maximum number of records in a batch. Like {@link #batchBytes} and {@link #idleWait}, this
+   * limit applies only if the task hands a batch to Connect as soon as the replication socket has
+   * no more data. The task does that with {@code reader=direct}, which decodes the WAL without
+   * Debezium, and when it runs Debezium with {@code fast.path.enabled}.
    */
   public int batchRecords() {
     return Math.max(1_024, parsed.getInt(BATCH_RECORDS));
@@ -302,14 +312,18 @@ public final class CdcConfig {
   /**
    * Returns how old the relay's acknowledged time can become while the relay is healthy. The
    * acknowledged time is the commit time up to which Kafka has acknowledged every record, and each
-   * heartbeat stores it in the database. The result includes two heartbeat intervals. A heartbeat first has to return through the slot, and only the next heartbeat stores the first heartbeat's commit time. That value then stays in the database for another interval.
+   * heartbeat stores it in the database. The result includes two heartbeat intervals. A heartbeat
+   * first has to return through the slot, and only the next heartbeat stores the first heartbeat's
+   * commit time. That value then stays in the database for another interval.
    */
   public Duration healthyAge() {
     Duration age = heartbeatInterval().multipliedBy(2).plusSeconds(5);
     if (!given().getOrDefault("transaction.boundary", "").strip().equalsIgnoreCase("interval")) {
       return age;
     }
-    // With transaction.boundary=interval, records are acknowledged only when their Kafka transaction commits, so add the duration of such a transaction. That duration defaults to the worker's offset.flush.interval.ms. A task cannot see the worker's settings, so assume
+    // With transaction.boundary=interval, records are acknowledged only when their Kafka
+    // transaction commits, so add the duration of such a transaction. That duration defaults to the
+    // worker's offset.flush.interval.ms. A task cannot see the worker's settings, so assume
     // Connect's default of 60 seconds.
     String millis = given().getOrDefault("transaction.boundary.interval.ms", "").strip();
     return age.plusMillis(millis.matches("\\d{1,10}") ? Long.parseLong(millis) : 60_000);

@@ -37,7 +37,9 @@ public final class Chain {
   }
 
   /**
-   * Whether the task has to pass logical decoding messages to the SMTs without first converting them to rows. That is the case if another SMT, or a predicate, sees a message before the SMT {@code OutboxMessage} converts it.
+   * Whether the task has to pass logical decoding messages to the SMTs without first converting
+   * them to rows. That is the case if another SMT, or a predicate, sees a message before the SMT
+   * {@code OutboxMessage} converts it.
    */
   public boolean needsRawMessages() {
     return readsMessages()

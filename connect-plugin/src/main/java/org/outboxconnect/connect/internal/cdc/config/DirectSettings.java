@@ -10,13 +10,17 @@ import org.outboxconnect.contract.internal.connector.Plugin;
 
 /**
  * Finds the settings that are rejected with the direct reader, which decodes the WAL without
- * Debezium. That reader does not implement these settings. If the connector accepted them, the reader would silently behave differently from Debezium.
+ * Debezium. That reader does not implement these settings. If the connector accepted them, the
+ * reader would silently behave differently from Debezium.
  */
 public final class DirectSettings {
 
   private static final String REMEDY = "remove it, or set reader=debezium";
 
-  /** Debezium's keys that are accepted with the direct reader. Each of them either works with the direct reader too, or has no effect whichever reader is used. */
+  /**
+   * Debezium's keys that are accepted with the direct reader. Each of them either works with the
+   * direct reader too, or has no effect whichever reader is used.
+   */
   private static final Pattern SHARED =
       Pattern.compile(
           "database\\.(hostname|port|dbname|user|password|ssl\\w+|tcpKeepAlive)|(slot|publication)\\.name"
@@ -25,7 +29,9 @@ public final class DirectSettings {
               + "|tombstones\\.on\\.delete|max\\.batch\\.size|max\\.queue\\.size\\.in\\.bytes");
 
   /**
-   * Keys that are rejected even if Debezium's {@code ConfigDef} does not list them. Some are keys that Debezium reads without declaring them. The others are this connector's own keys that apply only when Debezium reads the slot.
+   * Keys that are rejected even if Debezium's {@code ConfigDef} does not list them. Some are keys
+   * that Debezium reads without declaring them. The others are this connector's own keys that apply
+   * only when Debezium reads the slot.
    */
   private static final Pattern UNDECLARED =
       Pattern.compile(
@@ -48,7 +54,10 @@ public final class DirectSettings {
 
   private DirectSettings() {}
 
-  /** Returns a problem for each configured key that works only when Debezium reads the slot. {@code debeziumKeys} contains the keys that Debezium declares in its {@code ConfigDef}. */
+  /**
+   * Returns a problem for each configured key that works only when Debezium reads the slot. {@code
+   * debeziumKeys} contains the keys that Debezium declares in its {@code ConfigDef}.
+   */
   public static List<Problem> problems(Map<String, String> settings, Set<String> debeziumKeys) {
     return settings.keySet().stream()
         .filter(key -> debeziumKeys.contains(key) || UNDECLARED.matcher(key).matches())

@@ -8,13 +8,17 @@ import java.util.regex.PatternSyntaxException;
 import org.apache.kafka.common.config.ConfigDef;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 
-/** The settings that the CDC connector controls itself, because delivery depends on them. This class supplies their values to Debezium, and rejects harmful values that a user has configured. */
+/**
+ * The settings that the CDC connector controls itself, because delivery depends on them. This class
+ * supplies their values to Debezium, and rejects harmful values that a user has configured.
+ */
 public final class OwnedSettings {
 
   /**
    * A setting whose value the connector chooses itself.
    *
-   * @param accepted a regular expression for the harmless values that a user may configure. Debezium gets {@code value} whichever of them the user has chosen.
+   * @param accepted a regular expression for the harmless values that a user may configure.
+   *     Debezium gets {@code value} whichever of them the user has chosen.
    */
   private record Owned(String key, String value, String accepted, String reason) {
     Owned(String key, String value, String reason) {
@@ -81,7 +85,9 @@ public final class OwnedSettings {
         CdcConfig.DEBEZIUM_CONNECTOR); // Debezium selects its service providers by this class name.
     settings.merge(
         MESSAGE_PREFIXES, "outbox\\..*", (own, ours) -> own.isBlank() ? ours : own + "," + ours);
-    // Turn Debezium's own heartbeats off. Before the task resumes at a stored offset, it verifies that the slot contains the offset's transaction (see the class Slot). The offsets of Debezium's heartbeats name no transaction, so they could not be verified.
+    // Turn Debezium's own heartbeats off. Before the task resumes at a stored offset, it verifies
+    // that the slot contains the offset's transaction (see the class Slot). The offsets of
+    // Debezium's heartbeats name no transaction, so they could not be verified.
     settings.put(CdcConfig.HEARTBEAT_INTERVAL, "0");
     // Turn Debezium's retries off. The task reconnects instead, because each reconnect has to
     // repeat the task's checks of the database.
@@ -118,7 +124,10 @@ public final class OwnedSettings {
   }
 
   /**
-   * Finds the table and schema filters, such as {@code table.include.list}, that leave out an existing outbox. The connector never passes any table or schema filter to Debezium, because the filter might leave out an outbox that is added later. A filter that leaves out an existing outbox is rejected, because the user would wrongly expect that outbox not to be relayed.
+   * Finds the table and schema filters, such as {@code table.include.list}, that leave out an
+   * existing outbox. The connector never passes any table or schema filter to Debezium, because the
+   * filter might leave out an outbox that is added later. A filter that leaves out an existing
+   * outbox is rejected, because the user would wrongly expect that outbox not to be relayed.
    *
    * @param outboxes names of the form schema.table
    */

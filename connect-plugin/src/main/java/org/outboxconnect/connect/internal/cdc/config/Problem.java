@@ -44,7 +44,8 @@ public record Problem(String key, String cause, String remedy) {
     String cause = "%s (SQLSTATE %s)".formatted(failure.getMessage(), state);
     Optional<String> remedy = Restrictions.remedy(failure);
     if (remedy.isPresent()) {
-      // Remove the "Where:" part of the server's error. That part quotes a whole SQL function, which would make the actual error hard to find.
+      // Remove the "Where:" part of the server's error. That part quotes a whole SQL function,
+      // which would make the actual error hard to find.
       String message = String.valueOf(failure.getMessage()).replaceFirst("(?s)\\s+Where: .*", "");
       return new Problem(
           CdcConfig.USER,
@@ -90,7 +91,10 @@ public record Problem(String key, String cause, String remedy) {
   }
 
   /**
-   * Chooses the key on which a connection failure is reported. Each of the {@code FACTORY_KEYS} names a class for the JDBC driver to load. If the driver cannot load that class, its error contains the class name, and the failure is then reported on that key. Any other failure is reported on the key of the host.
+   * Chooses the key on which a connection failure is reported. Each of the {@code FACTORY_KEYS}
+   * names a class for the JDBC driver to load. If the driver cannot load that class, its error
+   * contains the class name, and the failure is then reported on that key. Any other failure is
+   * reported on the key of the host.
    */
   private static Problem ofConnection(String cause, CdcConfig config) {
     for (String key : FACTORY_KEYS) {

@@ -15,11 +15,17 @@ import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 public record Culprit(String reason, boolean mayConcernTopic) {
 
   /**
-   * The reason for an event that an SMT has dropped after a trial run. In a trial run, the task passes an event through a second instance of each SMT without sending it (see {@code ChainProbe}). An SMT that removes duplicates may then mistake the real send for a duplicate. The relay does not retry such an event automatically, so an operator has to retry it.
+   * The reason for an event that an SMT has dropped after a trial run. In a trial run, the task
+   * passes an event through a second instance of each SMT without sending it (see {@code
+   * ChainProbe}). An SMT that removes duplicates may then mistake the real send for a duplicate.
+   * The relay does not retry such an event automatically, so an operator has to retry it.
    */
   public static final Culprit DROPPED = new Culprit("dropped-after-probe", false);
 
-  /** Returns the reason for an event on which Kafka, an SMT or a converter has failed with the named exception. */
+  /**
+   * Returns the reason for an event on which Kafka, an SMT or a converter has failed with the named
+   * exception.
+   */
   public static Culprit failedWith(String exception) {
     return new Culprit(exception, true);
   }

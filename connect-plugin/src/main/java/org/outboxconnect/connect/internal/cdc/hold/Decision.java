@@ -10,7 +10,10 @@ sealed interface Decision {
 
   Send SEND = new Send();
 
-  /** Holds an event because an earlier event is held. The explanation of this decision is empty, so the decision is not logged. */
+  /**
+   * Holds an event because an earlier event is held. The explanation of this decision is empty, so
+   * the decision is not logged.
+   */
   Hold QUEUE = new Hold(new HeldStore.HoldReason(HeldState.QUEUED, null), "");
 
   /**
@@ -45,7 +48,10 @@ sealed interface Decision {
   }
 
   /**
-   * Returns the decision to park an event that has caused this exception. The explanation includes the exception's message only if the exception is a {@code DataException}. The task creates those messages itself, and they do not quote the event. The message of any other exception might put the event's content into the log.
+   * Returns the decision to park an event that has caused this exception. The explanation includes
+   * the exception's message only if the exception is a {@code DataException}. The task creates
+   * those messages itself, and they do not quote the event. The message of any other exception
+   * might put the event's content into the log.
    */
   static Hold park(RuntimeException failure) {
     String name = failure.getClass().getSimpleName();

@@ -121,7 +121,9 @@ final class HeldColumns {
   }
 
   /**
-   * Converts a value to JSON text that includes the value's Connect schema, and back. This is needed for a column that a user has added to the outbox table, if only Debezium can convert the column's type.
+   * Converts a value to JSON text that includes the value's Connect schema, and back. This is
+   * needed for a column that a user has added to the outbox table, if only Debezium can convert the
+   * column's type.
    */
   private static final class OtherTypes {
 

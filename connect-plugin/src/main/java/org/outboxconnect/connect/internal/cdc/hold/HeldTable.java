@@ -37,7 +37,8 @@ final class HeldTable {
   }
 
   /**
-   * Rebuilds the filter from the table, so that the filter forgets the aggregates that have no held events any more.
+   * Rebuilds the filter from the table, so that the filter forgets the aggregates that have no held
+   * events any more.
    */
   void loadAggregates() throws SQLException {
     filter.clear();
@@ -89,7 +90,10 @@ final class HeldTable {
     changes = new HeldStore.OperatorChanges(-1, changes.missingTopics(), changes.parkedTopics());
   }
 
-  /** Returns what {@link #hasChanged} last read: a counter of the operators' retries and discards, and the topics whose events have to wait. */
+  /**
+   * Returns what {@link #hasChanged} last read: a counter of the operators' retries and discards,
+   * and the topics whose events have to wait.
+   */
   HeldStore.OperatorChanges changes() {
     return changes;
   }

@@ -24,7 +24,9 @@ import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
  * The held events of every installation that the slot serves. An installation is a schema in which
- * the outbox migrations ran. This class starts a <i>pass</i> whenever an operator has retried or discarded an event, or a topic has become available. In a pass, {@link Release} reads the held events page by page, and sends the events that do not have to wait any longer.
+ * the outbox migrations ran. This class starts a <i>pass</i> whenever an operator has retried or
+ * discarded an event, or a topic has become available. In a pass, {@link Release} reads the held
+ * events page by page, and sends the events that do not have to wait any longer.
  */
 final class HeldTables {
 
@@ -50,8 +52,8 @@ final class HeldTables {
 
   /**
    * Adds new installations, and starts a pass if an operator has acted or a topic has become
-   * available. Call it before each use of this object, but not while a page of held events waits for Kafka's
-   * acknowledgment.
+   * available. Call it before each use of this object, but not while a page of held events waits
+   * for Kafka's acknowledgment.
    */
   void refresh(Findings findings) throws SQLException {
     installationOfOutbox = findings.installationOfOutbox();
@@ -94,7 +96,10 @@ final class HeldTables {
     return byInstallation.values();
   }
 
-  /** Finds out which aggregates of the given events already have held events. Returns a map from the hash of each such aggregate to the table that contains its held events. */
+  /**
+   * Finds out which aggregates of the given events already have held events. Returns a map from the
+   * hash of each such aggregate to the table that contains its held events.
+   */
   Map<Long, HeldTable> heldAmong(List<Triage.@Nullable Event> events) throws SQLException {
     Map<Long, HeldTable> held = new HashMap<>();
     for (Release release : byInstallation.values()) {

@@ -21,8 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements the setting {@code on.violation=park}. If an event cannot be sent, this class stores that event and the later events of its aggregate in {@code outbox_held}. It returns all other events for sending. An
- * instance lasts for one {@code Session}, which is one connection to the slot. Stored events are sent later in a <i>pass</i>, in which {@link Release} reads the table page by page. Only the task's thread may use this class.
+ * Implements the setting {@code on.violation=park}. If an event cannot be sent, this class stores
+ * that event and the later events of its aggregate in {@code outbox_held}. It returns all other
+ * events for sending. An instance lasts for one {@code Session}, which is one connection to the
+ * slot. Stored events are sent later in a <i>pass</i>, in which {@link Release} reads the table
+ * page by page. Only the task's thread may use this class.
  *
  * <p><b>Durability.</b> Once a record's offset is confirmed, the slot advances past all earlier
  * events, including the held ones, which then exist only in the table. So no record is returned
@@ -31,9 +34,11 @@ import org.slf4j.LoggerFactory;
  * each offset also says how many events had been held.
  *
  * <p><b>Order.</b> Event 1 of an aggregate can be in flight, that is, sent but not yet
- * acknowledged, when event 2 is stored. After a crash, the slot redelivers both events. Event 1 is then
- * stored behind event 2, because its aggregate is held, and event 2 moves to the end of the table when it is redelivered. Between these steps the table has the wrong order, so no held event is released (sent
- * from the table) until the session has <i>caught up</i>, that is, has read everything that earlier sessions can have read.
+ * acknowledged, when event 2 is stored. After a crash, the slot redelivers both events. Event 1 is
+ * then stored behind event 2, because its aggregate is held, and event 2 moves to the end of the
+ * table when it is redelivered. Between these steps the table has the wrong order, so no held event
+ * is released (sent from the table) until the session has <i>caught up</i>, that is, has read
+ * everything that earlier sessions can have read.
  */
 public final class Holding {
 
@@ -44,7 +49,10 @@ public final class Holding {
 
   private sealed interface State {}
 
-  /** No record is pending, so the next records can be read from the slot's stream or from the table of held events. */
+  /**
+   * No record is pending, so the next records can be read from the slot's stream or from the table
+   * of held events.
+   */
   private record Ready() implements State {}
 
   /**
@@ -96,14 +104,17 @@ public final class Holding {
   /**
    * Whether it is a pass's turn to send a page. A pass and the slot's stream take turns. After each
    * poll of the stream, the pass may send one page. It may send further pages for twice as long as
-   * that poll took, up to one second, so the pass gets more time while the stream is idle and its polls wait for changes.
+   * that poll took, up to one second, so the pass gets more time while the stream is idle and its
+   * polls wait for changes.
    */
   private boolean isPageDue;
 
   private long releaseTurnEndNanos;
 
   /**
-   * Starts holding events for a session. It notes the current end of the WAL, which the session must reach to have caught up. Call it while no process is reading the slot, so that no other session can read beyond that point.
+   * Starts holding events for a session. It notes the current end of the WAL, which the session
+   * must reach to have caught up. Call it while no process is reading the slot, so that no other
+   * session can read beyond that point.
    */
   public Holding(
       CdcStore store,
@@ -125,8 +136,9 @@ public final class Holding {
   }
 
   /**
-   * Returns the next records, which are either released events or events from the stream. If there are none, it returns an empty list after a short wait. The caller adds the records to the task's send queue, and
-   * calls {@link #sent}.
+   * Returns the next records, which are either released events or events from the stream. If there
+   * are none, it returns an empty list after a short wait. The caller adds the records to the
+   * task's send queue, and calls {@link #sent}.
    */
   public List<SourceRecord> next(Merge merge, Findings findings)
       throws SQLException, InterruptedException {
@@ -262,9 +274,10 @@ public final class Holding {
   }
 
   /**
-   * Returns whether the given record, which is in flight, would be retried automatically if it were parked. The result is {@code REPEATED}
-   * if the record is already the automatic retry of a parked event, {@code TEMPORARY} if it would
-   * be retried automatically, and {@code FINAL} if it would not.
+   * Returns whether the given record, which is in flight, would be retried automatically if it were
+   * parked. The result is {@code REPEATED} if the record is already the automatic retry of a parked
+   * event, {@code TEMPORARY} if it would be retried automatically, and {@code FINAL} if it would
+   * not.
    */
   public Observation.Parking parkingOf(SourceRecord record) {
     if (state instanceof Releasing releasing && releasing.release.isRetrying(record)) {

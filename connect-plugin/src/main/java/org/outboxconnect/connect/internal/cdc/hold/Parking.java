@@ -41,7 +41,10 @@ public final class Parking {
     }
   }
 
-  /** Reports that an event has been held or parked. It counts every parked event, but logs only the first event for each combination of cause and topic. Call it on the task's thread. */
+  /**
+   * Reports that an event has been held or parked. It counts every parked event, but logs only the
+   * first event for each combination of cause and topic. Call it on the task's thread.
+   */
   void report(String eventId, String topic, Decision.Hold hold) {
     boolean isParked = hold.reason().state() == HeldState.PARKED;
     if (isParked) {
@@ -56,7 +59,10 @@ public final class Parking {
           eventId,
           topic,
           hold.explanation());
-      // Also report an unavailable partition as a publish error. Without this report, the outbox's status could miss the problem. The status does look for unavailable partitions among the stored reasons of held events. However, it examines only the oldest events in the state QUEUED, and only from schema version V26 on.
+      // Also report an unavailable partition as a publish error. Without this report, the outbox's
+      // status could miss the problem. The status does look for unavailable partitions among the
+      // stored reasons of held events. However, it examines only the oldest events in the state
+      // QUEUED, and only from schema version V26 on.
       if (hold.equals(Decision.AWAIT_PARTITION)) {
         delivery
             .reports()

@@ -16,10 +16,14 @@ import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
  * Sends those events of a {@link HeldTable} that no longer have to wait. It works in passes. A
- * <i>pass</i> reads the table once, in order, one page of rows at a time. A pass starts only when something has changed, for example when an operator has retried an event. Waiting events therefore cause no work in the meantime.
+ * <i>pass</i> reads the table once, in order, one page of rows at a time. A pass starts only when
+ * something has changed, for example when an operator has retried an event. Waiting events
+ * therefore cause no work in the meantime.
  *
  * <p>Only one page at a time is <i>in flight</i>, that is, sent but not yet acknowledged by Kafka.
- * The rows of that page's sent events are deleted before anything else is read. Any row that remains before the current page is therefore an event that could not be sent. The later events of its aggregate have to wait too.
+ * The rows of that page's sent events are deleted before anything else is read. Any row that
+ * remains before the current page is therefore an event that could not be sent. The later events of
+ * its aggregate have to wait too.
  */
 final class Release {
 
@@ -39,7 +43,8 @@ final class Release {
 
   /**
    * The state of the current pass. Each {@code Session}, which is one connection to the slot,
-   * begins with a pass, because the reasons for holding events may have disappeared before the session began.
+   * begins with a pass, because the reasons for holding events may have disappeared before the
+   * session began.
    */
   private Pass pass = Pass.READING;
 
@@ -108,7 +113,10 @@ final class Release {
   }
 
   /**
-   * Finds the events of this page that an earlier task may have probed, that is, tried on a copy of the SMTs. It reports them to {@code Delivery}, which supervises the task's sending. An SMT that has already seen such an event could drop it as a duplicate. The task then has to park the event, so that the event is not lost.
+   * Finds the events of this page that an earlier task may have probed, that is, tried on a copy of
+   * the SMTs. It reports them to {@code Delivery}, which supervises the task's sending. An SMT that
+   * has already seen such an event could drop it as a duplicate. The task then has to park the
+   * event, so that the event is not lost.
    */
   private void noteRetried(List<Sent> page) throws SQLException {
     if (page.isEmpty() || !parking.delivery.hasForeignSmts()) {
@@ -138,7 +146,9 @@ final class Release {
   }
 
   /**
-   * Returns the record of a held event that can be sent now, or empty if the event has to stay in the table. If the reason for holding the event has changed, the new reason is added to {@code updates}.
+   * Returns the record of a held event that can be sent now, or empty if the event has to stay in
+   * the table. If the reason for holding the event has changed, the new reason is added to {@code
+   * updates}.
    */
   private Optional<Sent> check(HeldStore.Row row, Position offset, List<HeldStore.Update> updates)
       throws SQLException {
@@ -169,7 +179,9 @@ final class Release {
       }
       parking.report(id, topic, hold);
     }
-    // An event that was only queued behind another event has no stored reason. If such an event turns out to wait for an unavailable partition, store that reason for one event per topic. The outbox's status needs the stored reason to show the problem.
+    // An event that was only queued behind another event has no stored reason. If such an event
+    // turns out to wait for an unavailable partition, store that reason for one event per topic.
+    // The outbox's status needs the stored reason to show the problem.
     boolean explainsTopic = hold.equals(Decision.AWAIT_PARTITION) && explainedTopics.add(topic);
     if (explainsTopic || hold.reason().state() != row.state() || !topic.equals(row.topic())) {
       updates.add(new HeldStore.Update(row.sequence(), topic, hold.reason()));
@@ -178,7 +190,10 @@ final class Release {
   }
 
   /**
-   * Decides whether to postpone an event from the session's first pass to a second pass. An event is postponed if it has caused an earlier task to fail, and this task has not delivered any event yet. The later events of other aggregates are then sent first. If those events are delivered and this event fails again, the fault is known to lie in the event itself.
+   * Decides whether to postpone an event from the session's first pass to a second pass. An event
+   * is postponed if it has caused an earlier task to fail, and this task has not delivered any
+   * event yet. The later events of other aggregates are then sent first. If those events are
+   * delivered and this event fails again, the fault is known to lie in the event itself.
    */
   private boolean defers(Triage.Event event) {
     boolean defers = isFirstPass && parking.delivery.isPremature(event.record());
@@ -187,9 +202,12 @@ final class Release {
   }
 
   /**
-   * Decides whether a held event can be sent. A parked event can make all events of its topic wait. This method ignores that rule for an aggregate that has an event which was parked for causing a task to fail. Applying the rule there could cause a deadlock: an event that the slot redelivers can be stored before the parked event of the
-   * same aggregate. The parked event then waits for the redelivered event. If the redelivered event
-   * also waited for the topic, neither could ever be sent.
+   * Decides whether a held event can be sent. A parked event can make all events of its topic wait.
+   * This method ignores that rule for an aggregate that has an event which was parked for causing a
+   * task to fail. Applying the rule there could cause a deadlock: an event that the slot redelivers
+   * can be stored before the parked event of the same aggregate. The parked event then waits for
+   * the redelivered event. If the redelivered event also waited for the topic, neither could ever
+   * be sent.
    */
   private Decision decide(Triage.Event event, HeldStore.Row row) {
     return retries.hasFailedEvent(row.aggregate())
@@ -223,7 +241,9 @@ final class Release {
   }
 
   /**
-   * Ends the pass if its last page has been read. More events may have been stored since that page was read. Such events were stored because they have to wait too, so the pass need not read a further page.
+   * Ends the pass if its last page has been read. More events may have been stored since that page
+   * was read. Such events were stored because they have to wait too, so the pass need not read a
+   * further page.
    */
   private void endPassIfAtLastPage() throws SQLException {
     if (pass == Pass.AT_LAST_PAGE) {

@@ -14,10 +14,10 @@ import org.outboxconnect.relay.internal.engine.ParkedRetries;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * Automatically retries the events in one {@code outbox_held} table that were parked because an SMT or a converter failed. It first
- * probes each event, which means trying it on a copy of the SMTs and converters, and returns the
- * events that pass. An event stays parked until Kafka has acknowledged it, so the alert for parked
- * events does not clear and fire again at each retry.
+ * Automatically retries the events in one {@code outbox_held} table that were parked because an SMT
+ * or a converter failed. It first probes each event, which means trying it on a copy of the SMTs
+ * and converters, and returns the events that pass. An event stays parked until Kafka has
+ * acknowledged it, so the alert for parked events does not clear and fire again at each retry.
  */
 final class Retries {
 
@@ -36,7 +36,8 @@ final class Retries {
 
   /**
    * Reloads the events that are parked after a failure. Doing that once per pass of {@link Release}
-   * over the table is enough. The set of these events changes only when the task connects to the slot, or when an operator retries or discards an event. Each of those actions starts a pass.
+   * over the table is enough. The set of these events changes only when the task connects to the
+   * slot, or when an operator retries or discards an event. Each of those actions starts a pass.
    */
   void reload() throws SQLException {
     if (!store.canRetry()) {

@@ -17,13 +17,17 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
 /**
  * Divides a batch of records into those that can be sent and those that it stores as held. It omits
- * the events that an operator has discarded, because the slot can redeliver such events after a restart.
+ * the events that an operator has discarded, because the slot can redeliver such events after a
+ * restart.
  *
  * <p>An event is <i>in flight</i> if it has been sent, but Kafka has not yet acknowledged it. If
  * the task crashes then, that event can end up behind a later event of its aggregate in the table
- * of held events. For events that come through the slot, the order corrects itself. The slot redelivers the later event too, and that event then moves to the end of the table; see {@link Holding}. The slot does not redeliver a fallback row, so nothing could correct a wrong order that involves such a row. Therefore no
- * event is stored while a fallback row may be in flight, and a fallback row is stored only when no
- * record is in flight. If these rules forbid storing an event for now, that event and the rest of the batch are returned unsorted.
+ * of held events. For events that come through the slot, the order corrects itself. The slot
+ * redelivers the later event too, and that event then moves to the end of the table; see {@link
+ * Holding}. The slot does not redeliver a fallback row, so nothing could correct a wrong order that
+ * involves such a row. Therefore no event is stored while a fallback row may be in flight, and a
+ * fallback row is stored only when no record is in flight. If these rules forbid storing an event
+ * for now, that event and the rest of the batch are returned unsorted.
  */
 final class Sorter {
 
@@ -31,8 +35,10 @@ final class Sorter {
    * The parts of a batch.
    *
    * @param hasStored whether any event was stored
-   * @param storedFlags for each stored event that is a fallback row, its entry in {@code outbox_fallback}
-   * @param unsorted the remaining records of the batch, which can be sorted only when all earlier records are acknowledged
+   * @param storedFlags for each stored event that is a fallback row, its entry in {@code
+   *     outbox_fallback}
+   * @param unsorted the remaining records of the batch, which can be sorted only when all earlier
+   *     records are acknowledged
    */
   record Sorted(
       List<SourceRecord> sendable,
@@ -68,7 +74,9 @@ final class Sorter {
     List<Triage.@Nullable Event> events = new ArrayList<>(records.size());
     records.forEach(record -> events.add(triage.eventOf(record)));
     Map<Long, HeldTable> heldAggregates = tables.heldAmong(events);
-    // Look for discarded events only until the session has caught up. Only a held event can be discarded, and after catching up, the slot redelivers no event that an earlier session can have held.
+    // Look for discarded events only until the session has caught up. Only a held event can be
+    // discarded, and after catching up, the slot redelivers no event that an earlier session can
+    // have held.
     Map<UUID, List<HeldStore.Discard>> discards =
         isPassAhead ? tables.discardsOf(events) : Map.of();
     Map<HeldTable, List<HeldStore.NewRow>> rows = new LinkedHashMap<>();
@@ -78,7 +86,11 @@ final class Sorter {
     for (; next < records.size(); next++) {
       SourceRecord record = records.get(next);
       Triage.Event event = events.get(next);
-      // Omit a discarded event here only if its aggregate has no held events. If the aggregate has held events, this event may be one that an operator has corrected. Such an event also counts as discarded, but is still in the table, and must move to the end of the table like any redelivered event. So let HeldStore.append decide: it moves an event that is still stored, and omits any other discarded event.
+      // Omit a discarded event here only if its aggregate has no held events. If the aggregate has
+      // held events, this event may be one that an operator has corrected. Such an event also
+      // counts as discarded, but is still in the table, and must move to the end of the table like
+      // any redelivered event. So let HeldStore.append decide: it moves an event that is still
+      // stored, and omits any other discarded event.
       if (event != null
           && isDiscarded(event, discards)
           && !heldAggregates.containsKey(event.aggregateHash())) {

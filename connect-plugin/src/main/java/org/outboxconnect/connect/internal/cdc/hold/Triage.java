@@ -44,7 +44,8 @@ public final class Triage {
    * event.
    *
    * @param record the record as the SMTs will get it
-   * @param change the same record in the form of an insert into an outbox table. A logical decoding message is converted to that form if it is a valid event.
+   * @param change the same record in the form of an insert into an outbox table. A logical decoding
+   *     message is converted to that form if it is a valid event.
    */
   record Event(SourceRecord record, SourceRecord change, @Nullable CapturedRow row) {
 
@@ -163,7 +164,9 @@ public final class Triage {
   }
 
   /**
-   * Decides like {@link #decide}, but ignores {@link #parkedTopics}, the topics whose events all wait for an operator. Use it for an event that may have to be delivered before the other events of its topic can stop waiting.
+   * Decides like {@link #decide}, but ignores {@link #parkedTopics}, the topics whose events all
+   * wait for an operator. Use it for an event that may have to be delivered before the other events
+   * of its topic can stop waiting.
    */
   Decision decideDespiteHeldTopic(Event event) {
     if (event.row == null) {
@@ -177,7 +180,8 @@ public final class Triage {
     if (violation != null) {
       return Decision.park(violation);
     } else if (isTestEvent(event)) {
-      // A test event, which outboxctl writes to check the pipeline, never waits for its topic. If the topic is unavailable, the task later skips the event and reports that it did so.
+      // A test event, which outboxctl writes to check the pipeline, never waits for its topic. If
+      // the topic is unavailable, the task later skips the event and reports that it did so.
       return Decision.SEND;
     }
     return switch (topics.access(topicOf(event)).accessFor(event.change, inspector)) {

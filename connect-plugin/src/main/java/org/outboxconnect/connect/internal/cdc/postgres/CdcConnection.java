@@ -50,7 +50,10 @@ public final class CdcConnection implements AutoCloseable {
       """
           .formatted(Installations.CONTAIN_FUNCTION);
 
-  /** Database calls that are passed to a method such as {@link #inTurn}, which runs them under a specific timeout. */
+  /**
+   * Database calls that are passed to a method such as {@link #inTurn}, which runs them under a
+   * specific timeout.
+   */
   public interface Work<T> {
     T run() throws SQLException;
   }
@@ -106,7 +109,8 @@ public final class CdcConnection implements AutoCloseable {
   }
 
   /**
-   * Returns the quoted names of the schemas in which the outbox migrations ran, as {@link #findInstallations()} last found them.
+   * Returns the quoted names of the schemas in which the outbox migrations ran, as {@link
+   * #findInstallations()} last found them.
    */
   public List<String> installations() {
     return installations;
@@ -147,7 +151,9 @@ public final class CdcConnection implements AutoCloseable {
   }
 
   /**
-   * Returns the JDBC connection, for helper classes that {@code outboxctl} uses too. If such a class runs a statement that locks a table, call it inside {@link #inTurn}, which sets the lock timeout.
+   * Returns the JDBC connection, for helper classes that {@code outboxctl} uses too. If such a
+   * class runs a statement that locks a table, call it inside {@link #inTurn}, which sets the lock
+   * timeout.
    */
   Connection jdbc() {
     return connection;

@@ -16,7 +16,10 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.Plugin;
 import org.outboxconnect.contract.internal.postgresql.Installations;
 
-/** Checks whether the server, the connector's role, the slot and the publication are ready for the CDC relay, and holds the result. The check changes nothing in the database. */
+/**
+ * Checks whether the server, the connector's role, the slot and the publication are ready for the
+ * CDC relay, and holds the result. The check changes nothing in the database.
+ */
 public final class DatabaseCheck {
 
   private static final String SERVER =
@@ -30,7 +33,8 @@ public final class DatabaseCheck {
   /**
    * Builds the statements that add {@code created_at} to a publication's column lists. In
    * PostgreSQL 14, {@code pg_publication_tables} lacks the columns {@code attnames} and {@code
-   * rowfilter}. These names then resolve to the null columns of the subquery {@code postgres_14}, so the query stays valid.
+   * rowfilter}. These names then resolve to the null columns of the subquery {@code postgres_14},
+   * so the query stays valid.
    */
   private static final String ADD_CREATED_AT =
       """
@@ -116,9 +120,9 @@ public final class DatabaseCheck {
   }
 
   /**
-   * Creates the problem that reports an outbox schema as too old to store parked events. Such a schema cannot contain any held events, so
-   * a task that finds this problem at its start uses {@code on.violation=fail} instead of {@code
-   * park}.
+   * Creates the problem that reports an outbox schema as too old to store parked events. Such a
+   * schema cannot contain any held events, so a task that finds this problem at its start uses
+   * {@code on.violation=fail} instead of {@code park}.
    */
   public static Problem tooOldToPark(String policyKey) {
     return new Problem(
@@ -170,7 +174,9 @@ public final class DatabaseCheck {
 
   /**
    * Finds the settings that conflict with the database's current state, for example because someone
-   * deploys an outdated configuration file that would undo a later change. This check runs only when Kafka Connect validates a configuration. A task does not run it, so that the task can always restart.
+   * deploys an outdated configuration file that would undo a later change. This check runs only
+   * when Kafka Connect validates a configuration. A task does not run it, so that the task can
+   * always restart.
    */
   public List<Problem> harmfulChanges(CdcConnection database, CdcConfig config)
       throws SQLException {

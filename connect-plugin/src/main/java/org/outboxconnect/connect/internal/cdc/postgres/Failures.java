@@ -16,7 +16,8 @@ public final class Failures {
   private Failures() {}
 
   /**
-   * Returns the innermost {@link SQLException} among the causes, because the JDBC driver can wrap the server's error in another {@code SQLException}.
+   * Returns the innermost {@link SQLException} among the causes, because the JDBC driver can wrap
+   * the server's error in another {@code SQLException}.
    */
   public static Optional<SQLException> sqlCause(Throwable failure) {
     return Causes.of(failure, SQLException.class).reduce((outer, inner) -> inner);

@@ -16,7 +16,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers from PostgreSQL's catalog which tables are outboxes, and what their columns are. A change from the slot identifies its table only by name. The catalog may not know that name as an outbox, because the outbox may have been renamed, replaced or dropped since the event was written. A table that has the columns of an event therefore counts as an outbox unless the catalog proves
+ * Answers from PostgreSQL's catalog which tables are outboxes, and what their columns are. A change
+ * from the slot identifies its table only by name. The catalog may not know that name as an outbox,
+ * because the outbox may have been renamed, replaced or dropped since the event was written. A
+ * table that has the columns of an event therefore counts as an outbox unless the catalog proves
  * otherwise.
  */
 final class PostgresCatalog implements Catalog {
@@ -36,7 +39,13 @@ final class PostgresCatalog implements Catalog {
       """;
 
   /**
-   * Contains two queries. The first tests whether the transaction that inserted a row is still committing. The second tests whether the row's table is only a copy of an outbox, such as a backup or an archive. A table is a copy if three conditions hold. First, the publication includes the table only through {@code FOR ALL TABLES} or {@code FOR TABLES IN SCHEMA}. Second, no {@code outbox_registry} lists the table or its partition root. Third, no write function was generated for the table's name. The third test ignores a partition's date suffix, so that a detached partition of an outbox does not count as a copy.
+   * Contains two queries. The first tests whether the transaction that inserted a row is still
+   * committing. The second tests whether the row's table is only a copy of an outbox, such as a
+   * backup or an archive. A table is a copy if three conditions hold. First, the publication
+   * includes the table only through {@code FOR ALL TABLES} or {@code FOR TABLES IN SCHEMA}. Second,
+   * no {@code outbox_registry} lists the table or its partition root. Third, no write function was
+   * generated for the table's name. The third test ignores a partition's date suffix, so that a
+   * detached partition of an outbox does not count as a copy.
    */
   private static final String COPY =
       """
@@ -119,7 +128,8 @@ final class PostgresCatalog implements Catalog {
   /**
    * Waits briefly until the transaction is visible, and then tests whether the table is a copy. The
    * wait is needed because the slot can stream a transaction before other sessions see its catalog
-   * changes. If the server has a synchronous standby, those changes become visible only when the standby has confirmed the commit.
+   * changes. If the server has a synchronous standby, those changes become visible only when the
+   * standby has confirmed the commit.
    */
   @Override
   public boolean isCopy(String schema, String table, long transactionId)

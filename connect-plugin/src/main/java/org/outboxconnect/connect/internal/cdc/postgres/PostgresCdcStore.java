@@ -39,7 +39,8 @@ public final class PostgresCdcStore implements CdcStore {
   /**
    * Tests whether the publication filters rows by aggregate ID, as a shard's does. The query reads
    * the column {@code rowfilter} through {@code to_jsonb}, because PostgreSQL 14 lacks that column.
-   * On PostgreSQL 14 the result is false, which is correct because that version has no row filters and so cannot have shards.
+   * On PostgreSQL 14 the result is false, which is correct because that version has no row filters
+   * and so cannot have shards.
    */
   private static final String IS_SHARD =
       """
@@ -47,7 +48,10 @@ public final class PostgresCdcStore implements CdcStore {
         WHERE pubname = ? AND to_jsonb(entry) ->> 'rowfilter' LIKE '%aggregate_id%')
       """;
 
-  /** Starts the reader of the slot that the connector is configured for: either Debezium or the direct reader, which decodes the WAL without Debezium. */
+  /**
+   * Starts the reader of the slot that the connector is configured for: either Debezium or the
+   * direct reader, which decodes the WAL without Debezium.
+   */
   public interface Reader {
     ChangeStream start(CdcConnection database, Catalog catalog, Position.Origin origin)
         throws SQLException;
@@ -194,7 +198,9 @@ public final class PostgresCdcStore implements CdcStore {
 
   @Override
   public void onShutdown(Runnable action) {
-    // ServerWatch treats an inactive slot as a failure, but only after the reader has connected to the slot. The direct reader has already connected when this method is called. Debezium connects asynchronously, so it counts as connected only
+    // ServerWatch treats an inactive slot as a failure, but only after the reader has connected to
+    // the slot. The direct reader has already connected when this method is called. Debezium
+    // connects asynchronously, so it counts as connected only
     // after the slot has been seen active.
     watch.start(database, () -> config.isDirect() || fallbackRows.hasSeenActiveSlot(), action);
   }

@@ -36,7 +36,10 @@ final class PostgresFallbackStore implements FallbackStore {
   /**
    * Reads whether there may be flags, and the current {@link Moment}: the WAL's insert position,
    * the server's time and a hash of the publication's tables. The result has no row if the slot is
-   * inactive. The subquery reads the LSN first, and the test for flags runs afterwards, so that the test sees every flag that was committed before that LSN. It does not matter that the statement's snapshot is older than the LSN. The test uses either the size of {@code outbox_fallback} or a volatile function, and neither depends on that snapshot.
+   * inactive. The subquery reads the LSN first, and the test for flags runs afterwards, so that the
+   * test sees every flag that was committed before that LSN. It does not matter that the
+   * statement's snapshot is older than the LSN. The test uses either the size of {@code
+   * outbox_fallback} or a volatile function, and neither depends on that snapshot.
    */
   private static final String OBSERVE =
       """
@@ -51,8 +54,9 @@ final class PostgresFallbackStore implements FallbackStore {
   private static final int BYTES_PER_PAGE = 4 << 20;
 
   /**
-   * Adds up the sizes of the given rows, and stops at the first row that exceeds the byte limit of a page. A page is a group of rows that the relay reads in one query. The statement measures each row's text instead of its stored size, because a stored
-   * value can be compressed.
+   * Adds up the sizes of the given rows, and stops at the first row that exceeds the byte limit of
+   * a page. A page is a group of rows that the relay reads in one query. The statement measures
+   * each row's text instead of its stored size, because a stored value can be compressed.
    */
   private static final String FIRST_ROW_BEYOND_PAGE =
       """
@@ -64,8 +68,9 @@ final class PostgresFallbackStore implements FallbackStore {
       """;
 
   /**
-   * Reads the unpublished rows with the given IDs, with one lookup per ID. {@code OFFSET 0} forces that plan. Without it, and on a table without planner statistics, PostgreSQL would read the whole
-   * index of the unpublished rows.
+   * Reads the unpublished rows with the given IDs, with one lookup per ID. {@code OFFSET 0} forces
+   * that plan. Without it, and on a table without planner statistics, PostgreSQL would read the
+   * whole index of the unpublished rows.
    */
   private static final String UNPUBLISHED_ROWS =
       """
@@ -84,8 +89,8 @@ final class PostgresFallbackStore implements FallbackStore {
 
   /**
    * Whether a table {@code outbox_fallback} has ever been seen with pages on disk, that is, with a
-   * size above zero. While this is false, {@link #observe} reads only the table's size: a table without pages has no flag, and its
-   * size is cheaper to read than its rows.
+   * size above zero. While this is false, {@link #observe} reads only the table's size: a table
+   * without pages has no flag, and its size is cheaper to read than its rows.
    */
   private volatile boolean hasSeenFlagPages;
 

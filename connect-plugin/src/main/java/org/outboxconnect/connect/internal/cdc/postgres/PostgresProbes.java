@@ -24,13 +24,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that the rows of each outbox still arrive through the slot. Heartbeats cannot show that, because they are inserted into a different table.
+ * Checks that the rows of each outbox still arrive through the slot. Heartbeats cannot show that,
+ * because they are inserted into a different table.
  *
  * <p>The check runs in rounds. Each round begins by sampling the sequence of each outbox, which
- * shows how many rows were inserted. The round ends when a heartbeat that was written after those samples has been read from the slot. An
- * outbox is in doubt if its sequence has moved by more than the number of rows that arrived, or if
- * retained rows are waiting to be marked as published. The relay inserts a probe into such an outbox. A probe is a test row that has to arrive through the slot. No probe is needed if a later row of that outbox has arrived, because that row removes the doubt. A probe that is
- * still missing after the next round counts as lost.
+ * shows how many rows were inserted. The round ends when a heartbeat that was written after those
+ * samples has been read from the slot. An outbox is in doubt if its sequence has moved by more than
+ * the number of rows that arrived, or if retained rows are waiting to be marked as published. The
+ * relay inserts a probe into such an outbox. A probe is a test row that has to arrive through the
+ * slot. No probe is needed if a later row of that outbox has arrived, because that row removes the
+ * doubt. A probe that is still missing after the next round counts as lost.
  *
  * <p>{@link #beginRound} and {@link #recordReads} may be called on other threads.
  */
@@ -53,7 +56,8 @@ final class PostgresProbes implements Probes {
   /**
    * The state of one outbox at the beginning of a round.
    *
-   * @param dueLsn the table needs a probe unless the stream has delivered a row of the table at or after this LSN
+   * @param dueLsn the table needs a probe unless the stream has delivered a row of the table at or
+   *     after this LSN
    */
   private record Sample(long oid, String table, long lastPosition, long dueLsn, Reads reads) {}
 
@@ -183,7 +187,10 @@ final class PostgresProbes implements Probes {
     Reads reads = sample.reads;
     long inserts = sample.lastPosition - reads.lastPosition;
     boolean isUnexplained = inserts < 0 || inserts > reads.rowsInRound;
-    // Inserts are "unexplained" if the sequence has moved backwards, or has advanced by more than the number of rows that have arrived. If at least some rows have arrived, wait for the next round, in which a later row can show that the slot still delivers this outbox. If no row has arrived, probe at once.
+    // Inserts are "unexplained" if the sequence has moved backwards, or has advanced by more than
+    // the number of rows that have arrived. If at least some rows have arrived, wait for the next
+    // round, in which a later row can show that the slot still delivers this outbox. If no row has
+    // arrived, probe at once.
     boolean isDue =
         reads.lsn < Math.max(reads.dueLsn, sample.dueLsn)
             || (isUnexplained && reads.rowsInRound == 0);
@@ -206,7 +213,9 @@ final class PostgresProbes implements Probes {
     Reads reads = sample.reads;
     reads.probe = attempt.probe;
     if (attempt.refusal != null) {
-      // The outbox cannot be probed, so assume that its rows have been read up to the LSN at which this round began. Without that assumption, housekeeping would never mark the outbox's retained rows as published.
+      // The outbox cannot be probed, so assume that its rows have been read up to the LSN at which
+      // this round began. Without that assumption, housekeeping would never mark the outbox's
+      // retained rows as published.
       reads.lsn = Math.max(reads.lsn, sampledAtLsn);
       if (!reads.refusalLogged) {
         LOG.warn(

@@ -22,7 +22,9 @@ final class PostgresSlotStore implements SlotStore {
   private static final Duration STANDBY_WAIT = Duration.ofSeconds(5);
 
   /**
-   * Counts the slot's messages, and searches them for the BEGIN message of a given transaction. In the pgoutput protocol, that message consists of 'B' (byte 66), the commit LSN, the commit time and the transaction ID. The query compares the last two fields, which take 12 bytes.
+   * Counts the slot's messages, and searches them for the BEGIN message of a given transaction. In
+   * the pgoutput protocol, that message consists of 'B' (byte 66), the commit LSN, the commit time
+   * and the transaction ID. The query compares the last two fields, which take 12 bytes.
    */
   private static final String FIND_TRANSACTION =
       """

@@ -41,7 +41,8 @@ record PostgresSpillStore(CdcConnection database, String slot, String session, S
    *
    * @param session the ID of the {@code Session} (one connection to the slot) that becomes the only
    *     reader of the spilled changes; null leaves the reader unchanged
-   * @return the object that reads the slot's spilled changes, or empty if the outbox schema is older than version V19
+   * @return the object that reads the slot's spilled changes, or empty if the outbox schema is
+   *     older than version V19
    */
   static Optional<SpillStore> declare(
       CdcConnection database,
@@ -142,7 +143,8 @@ record PostgresSpillStore(CdcConnection database, String slot, String session, S
   }
 
   /**
-   * Deletes a range of spilled changes. The first deletion after connecting to the slot gets a long timeout, because its range has no lower bound and so can cover any number of rows.
+   * Deletes a range of spilled changes. The first deletion after connecting to the slot gets a long
+   * timeout, because its range has no lower bound and so can cover any number of rows.
    */
   @Override
   public Deleted delete(long afterSequence, long untilSequence) throws SQLException {

@@ -18,7 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores an invalid event in the database if the complete event does not fit into the record that is sent to the quarantine topic. The SMT {@code OutboxGuard} calls this class before it passes such an incomplete record on.
+ * Stores an invalid event in the database if the complete event does not fit into the record that
+ * is sent to the quarantine topic. The SMT {@code OutboxGuard} calls this class before it passes
+ * such an incomplete record on.
  */
 public final class QuarantinedEvents {
 

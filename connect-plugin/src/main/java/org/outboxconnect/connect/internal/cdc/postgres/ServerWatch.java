@@ -13,14 +13,16 @@ import org.outboxconnect.contract.internal.Daemons;
 /**
  * Closes the task's replication stream when the server shuts down, even if Connect does not poll
  * because the connector is paused or Kafka is unavailable. A shutdown ends ordinary connections at
- * once, but then waits for each replication stream until its client has either confirmed all WAL or disconnected. An open stream that nobody reads would therefore block the shutdown.
+ * once, but then waits for each replication stream until its client has either confirmed all WAL or
+ * disconnected. An open stream that nobody reads would therefore block the shutdown.
  *
- * <p>This class also closes a stream that the server has terminated after {@code wal_sender_timeout}. The
- * reader of the slot cannot always detect that itself: if the network has dropped the connection
- * silently, the connection merely looks idle.
+ * <p>This class also closes a stream that the server has terminated after {@code
+ * wal_sender_timeout}. The reader of the slot cannot always detect that itself: if the network has
+ * dropped the connection silently, the connection merely looks idle.
  *
  * <p>In all other cases the stream stays open, even while Connect does not poll. Closing it would
- * make the slot inactive, and PostgreSQL invalidates an inactive slot after {@code idle_replication_slot_timeout}.
+ * make the slot inactive, and PostgreSQL invalidates an inactive slot after {@code
+ * idle_replication_slot_timeout}.
  */
 final class ServerWatch implements AutoCloseable {
 

@@ -18,7 +18,10 @@ import org.outboxconnect.connect.internal.cdc.store.Catalog;
 import org.outboxconnect.contract.internal.postgresql.OutboxChanges;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
-/** Turns the inserts and logical decoding messages that PostgreSQL's pgoutput plugin sends into change events, which are Connect records in Debezium's format. */
+/**
+ * Turns the inserts and logical decoding messages that PostgreSQL's pgoutput plugin sends into
+ * change events, which are Connect records in Debezium's format.
+ */
 public final class ChangeDecoder {
 
   private final CdcConfig config;
@@ -120,7 +123,8 @@ public final class ChangeDecoder {
   private @Nullable SourceRecord logicalMessage(PgOutput.Emitted message) {
     if (!message.isTransactional()) {
       // A non-transactional message arrives between transactions, in the order of the WAL. Every
-      // transaction that committed before the message has therefore been streamed. Record that by using the message's LSN as the LSN of the previous commit.
+      // transaction that committed before the message has therefore been streamed. Record that by
+      // using the message's LSN as the LSN of the previous commit.
       transaction = new Position.Transaction(0, 0, message.lsn());
     }
     if (!OutboxChanges.isMeantForOutbox(message.prefix())) {

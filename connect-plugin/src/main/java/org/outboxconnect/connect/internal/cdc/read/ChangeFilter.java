@@ -27,7 +27,10 @@ import org.outboxconnect.smt.internal.message.MessageChanges;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.internal.wal.MessageRow;
 
-/** Decides for each change from the slot whether the connector's chain of SMTs gets a record, and in which form. */
+/**
+ * Decides for each change from the slot whether the connector's chain of SMTs gets a record, and in
+ * which form.
+ */
 final class ChangeFilter {
 
   private static final int MAX_CACHED = 10_000;
@@ -40,7 +43,8 @@ final class ChangeFilter {
   }
 
   /**
-   * The cached classification of all changes whose values have the same Connect schema, that is, of the changes to one table with one definition.
+   * The cached classification of all changes whose values have the same Connect schema, that is, of
+   * the changes to one table with one definition.
    *
    * @param envelope the Connect schema of the value in the records that the SMTs get
    * @param copyIn the ID of the transaction in which the table was found to be only a backup or an
@@ -118,7 +122,10 @@ final class ChangeFilter {
     return new Verdict(Kind.EVENT, ChangeEvents.withOutboxColumns(envelope), 0);
   }
 
-  /** Returns the record that the SMTs get for a change. {@link #kindOf} must just have classified that change as an event. */
+  /**
+   * Returns the record that the SMTs get for a change. {@link #kindOf} must just have classified
+   * that change as an event.
+   */
   @SuppressWarnings("ReferenceEquality") // Uses ==, because equals compares every field.
   SourceRecord event(SourceRecord change) {
     Schema envelope = requireNonNull(verdicts.get(change.valueSchema())).envelope;
@@ -126,7 +133,9 @@ final class ChangeFilter {
   }
 
   /**
-   * Returns the record that the chain gets for a logical decoding message. Returns null if this connector must not deliver the message, for example because the message belongs to another relay's outbox.
+   * Returns the record that the chain gets for a logical decoding message. Returns null if this
+   * connector must not deliver the message, for example because the message belongs to another
+   * relay's outbox.
    *
    * @param walEnd an LSN that the server had already reached before this call, and that lies after
    *     the record
@@ -150,7 +159,9 @@ final class ChangeFilter {
     if (position.commitMicros() > window.untilMicros) {
       return null;
     }
-    // Convert the message to a row once, here. If it stayed a message, three later steps would each have to parse it: the decision whether to hold it (Triage), the task's send queue (SendGate), and the SMT OutboxMessage.
+    // Convert the message to a row once, here. If it stayed a message, three later steps would each
+    // have to parse it: the decision whether to hold it (Triage), the task's send queue (SendGate),
+    // and the SMT OutboxMessage.
     Optional<MessageRow> event = chainNeedsRawMessages ? Optional.empty() : message.get().row();
     if (event.isPresent()) {
       return new ConvertedMessage(changes.changeOf(record, message.get(), event.get()));
@@ -160,7 +171,10 @@ final class ChangeFilter {
 
   private double messagesUntil(String prefix) throws SQLException {
     double until = catalog.messagesUntilMicros(prefix);
-    // The time is negative only if the prefix names another relay's table. If the chain has the SMT OutboxMessage, deliver all other messages, regardless of their commit time. That includes a message whose prefix names no table. The SMT OutboxGuard then decides what happens to such a message.
+    // The time is negative only if the prefix names another relay's table. If the chain has the SMT
+    // OutboxMessage, deliver all other messages, regardless of their commit time. That includes a
+    // message whose prefix names no table. The SMT OutboxGuard then decides what happens to such a
+    // message.
     return chainReadsMessages && until >= 0 ? Double.POSITIVE_INFINITY : until;
   }
 }

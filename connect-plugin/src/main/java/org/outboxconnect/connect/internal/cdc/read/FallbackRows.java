@@ -27,7 +27,11 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  * Merges fallback rows into the stream of changes. Each fallback row has a flag, which is its entry
  * in {@code outbox_fallback}.
  *
- * <p>A fallback row has to be sent before every change that was written after it. The row is then said to be <i>due</i> before that change. A later event of the same aggregate is written only after the fallback row has committed. A query for flags that starts after a change was written therefore sees all earlier fallback rows of that change's aggregate. So one query is enough for all changes that are already waiting in the slot.
+ * <p>A fallback row has to be sent before every change that was written after it. The row is then
+ * said to be <i>due</i> before that change. A later event of the same aggregate is written only
+ * after the fallback row has committed. A query for flags that starts after a change was written
+ * therefore sees all earlier fallback rows of that change's aggregate. So one query is enough for
+ * all changes that are already waiting in the slot.
  */
 public final class FallbackRows {
 
@@ -47,7 +51,10 @@ public final class FallbackRows {
   private long queriedForTransaction;
   private List<String> queriedInstallations = List.of();
 
-  /** The LSN up to which the result of the last query is complete. For a change below this LSN, that query has found the flags of all rows that are due before the change. */
+  /**
+   * The LSN up to which the result of the last query is complete. For a change below this LSN, that
+   * query has found the flags of all rows that are due before the change.
+   */
   private long knownUntil;
 
   public FallbackRows(CdcStore store, Ticker ticker) {
@@ -59,7 +66,9 @@ public final class FallbackRows {
   /** Whether any fallback row must be sent before this change. */
   boolean areDueBefore(Position change) throws SQLException {
     long lsn = change.lsn();
-    // Query again if the change has committed since the last query, because the change's own transaction may have written flags too. If such a flag is overlooked, the only harm is a duplicate: its event is sent from the slot, and later again from the table.
+    // Query again if the change has committed since the last query, because the change's own
+    // transaction may have written flags too. If such a flag is overlooked, the only harm is a
+    // duplicate: its event is sent from the slot, and later again from the table.
     boolean committedSinceQuery =
         change.commitMicros() >= queriedAt.micros()
             && change.transactionId() != queriedForTransaction;
@@ -129,7 +138,8 @@ public final class FallbackRows {
     }
     rows.keySet().forEach(flag -> sent.put(flag.id(), flag));
     sentCommittedBefore = queriedAt.lsn();
-    // Delete the flags for which no unpublished row was found. In the meantime, those rows have been resent, published by a polling relay, or deleted.
+    // Delete the flags for which no unpublished row was found. In the meantime, those rows have
+    // been resent, published by a polling relay, or deleted.
     store.delete(due.stream().filter(flag -> !rows.containsKey(flag)).toList());
     return due.stream()
         .filter(rows::containsKey)
@@ -141,7 +151,8 @@ public final class FallbackRows {
    * Prevents sending a fallback row both from its table and from the slot. The slot contains a
    * fallback row too if its transaction committed after the slot was created.
    *
-   * @return null if the event was already sent from the table, and otherwise the event. If the event is a fallback row that is still waiting, the returned record carries the row's flag.
+   * @return null if the event was already sent from the table, and otherwise the event. If the
+   *     event is a fallback row that is still waiting, the returned record carries the row's flag.
    */
   @Nullable SourceRecord deduplicate(SourceRecord event, Position position) {
     if (position.commitLsn() > sentCommittedBefore) {

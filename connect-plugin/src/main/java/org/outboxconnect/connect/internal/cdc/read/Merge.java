@@ -21,9 +21,10 @@ import org.outboxconnect.connect.internal.delivery.Receipt;
  * Turns the slot's changes and the fallback rows into one ordered sequence of records. An instance
  * lasts for one {@code Session}, which is one connection to the slot.
  *
- * <p>A fallback row is read from the outbox table instead of the slot, but has to reach Kafka before the later events of its aggregate. A change from the slot therefore waits until the fallback rows that were written before it have been returned.
- * This class also drops the changes that an earlier session has delivered, and those that are not
- * events.
+ * <p>A fallback row is read from the outbox table instead of the slot, but has to reach Kafka
+ * before the later events of its aggregate. A change from the slot therefore waits until the
+ * fallback rows that were written before it have been returned. This class also drops the changes
+ * that an earlier session has delivered, and those that are not events.
  */
 public final class Merge {
 
@@ -40,7 +41,10 @@ public final class Merge {
 
   private final Deque<SourceRecord> changes = new ArrayDeque<>();
 
-  /** The position of the previous record. A fallback row has no position in the slot, so its record uses this position as its offset. */
+  /**
+   * The position of the previous record. A fallback row has no position in the slot, so its record
+   * uses this position as its offset.
+   */
   private Position previous;
 
   public Merge(
@@ -58,12 +62,15 @@ public final class Merge {
     this.probes = store.probes();
     this.origin = origin;
     this.delivered = delivered;
-    // Give the initial position an empty session ID, so that it is never confirmed to the slot: the relay confirms only positions that carry the current session's ID. The initial position comes from an earlier session, which may have read from another server.
+    // Give the initial position an empty session ID, so that it is never confirmed to the slot: the
+    // relay confirms only positions that carry the current session's ID. The initial position comes
+    // from an earlier session, which may have read from another server.
     this.previous = delivered.from(new Position.Origin(origin.source(), "", 0));
   }
 
   /**
-   * Returns the next records. One call returns either changes from the slot or fallback rows, but never a mix of both.
+   * Returns the next records. One call returns either changes from the slot or fallback rows, but
+   * never a mix of both.
    *
    * @param outboxes the registered outboxes
    */

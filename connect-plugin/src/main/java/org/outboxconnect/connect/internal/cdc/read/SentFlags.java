@@ -8,9 +8,10 @@ import org.outboxconnect.connect.internal.cdc.change.Flag;
 import org.outboxconnect.connect.internal.delivery.Receipt;
 
 /**
- * Remembers the flags of the fallback rows that a task has sent or stored as held events, until those rows and flags can be deleted. A flag is
- * a row's entry in {@code outbox_fallback}. This object outlives a {@code Session}, which is one
- * connection to the slot, because Kafka's acknowledgment can arrive after the session has failed.
+ * Remembers the flags of the fallback rows that a task has sent or stored as held events, until
+ * those rows and flags can be deleted. A flag is a row's entry in {@code outbox_fallback}. This
+ * object outlives a {@code Session}, which is one connection to the slot, because Kafka's
+ * acknowledgment can arrive after the session has failed.
  */
 public final class SentFlags {
 
@@ -24,7 +25,10 @@ public final class SentFlags {
     sent.add(new Sent(flag, receipt));
   }
 
-  /** Adds the flag of a row whose event has been stored as a held event. Call it only when the stored event has reached the database's standbys. */
+  /**
+   * Adds the flag of a row whose event has been stored as a held event. Call it only when the
+   * stored event has reached the database's standbys.
+   */
   public void addHeld(Flag flag) {
     held.add(flag);
   }

@@ -9,7 +9,9 @@ import org.outboxconnect.connect.internal.cdc.slot.Slot;
 import org.outboxconnect.connect.internal.cdc.store.SpillStore;
 
 /**
- * The changes that {@code outboxctl spill} has moved out of the slot. They are older than the changes that are still in the slot. As in the slot, changes are removed only in order, oldest first.
+ * The changes that {@code outboxctl spill} has moved out of the slot. They are older than the
+ * changes that are still in the slot. As in the slot, changes are removed only in order, oldest
+ * first.
  */
 public final class SpillTable {
 
@@ -37,12 +39,17 @@ public final class SpillTable {
       return stored;
     }
     // Use no offset, so that everything is sent again. An offset that points into the slot does not
-    // prove that the spilled changes were sent. If the spilled changes are read again, all later changes must be read again too. An event that is already held moves to the end of the held events when it is read again, so repeating only the earlier events would put them in the wrong order.
+    // prove that the spilled changes were sent. If the spilled changes are read again, all later
+    // changes must be read again too. An event that is already held moves to the end of the held
+    // events when it is read again, so repeating only the earlier events would put them in the
+    // wrong order.
     return Position.NONE;
   }
 
   /**
-   * Whether Connect's stored offset fails to prove that the spilled changes were sent. That is the case if a {@code Session} (one connection to the slot) began with this same offset while spilled changes were waiting.
+   * Whether Connect's stored offset fails to prove that the spilled changes were sent. That is the
+   * case if a {@code Session} (one connection to the slot) began with this same offset while
+   * spilled changes were waiting.
    */
   public boolean isOffsetStale() {
     return store.state().isOffsetStale();
@@ -76,7 +83,9 @@ public final class SpillTable {
     return store.page(Math.max(afterSequence, deletedUntil));
   }
 
-  /** Deletes the spilled changes up to a sequence number, and returns how many of them were events. */
+  /**
+   * Deletes the spilled changes up to a sequence number, and returns how many of them were events.
+   */
   long delete(long untilSequence) throws SQLException {
     SpillStore.Deleted deleted = store.delete(deletedUntil, untilSequence);
     deletedUntil = deleted.until();

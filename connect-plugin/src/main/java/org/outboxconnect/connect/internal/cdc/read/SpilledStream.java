@@ -19,9 +19,15 @@ import org.outboxconnect.connect.internal.delivery.Receipt;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * A stream that returns the spilled changes first, and then the changes in the slot. Because both come from one stream, the spilled changes are filtered, merged with fallback rows and parked like all other changes.
+ * A stream that returns the spilled changes first, and then the changes in the slot. Because both
+ * come from one stream, the spilled changes are filtered, merged with fallback rows and parked like
+ * all other changes.
  *
- * <p>It reads the spilled changes only after the slot has yielded its first change. From then on the relay is using the slot, so {@code outboxctl spill} cannot move any more changes out of the slot. The slot's changes then wait until the last spilled change has been deleted. If they did not wait, a reconnect could make the task send a spilled change again without repeating the changes that follow it.
+ * <p>It reads the spilled changes only after the slot has yielded its first change. From then on
+ * the relay is using the slot, so {@code outboxctl spill} cannot move any more changes out of the
+ * slot. The slot's changes then wait until the last spilled change has been deleted. If they did
+ * not wait, a reconnect could make the task send a spilled change again without repeating the
+ * changes that follow it.
  *
  * <p>Spilled changes are read in pages. A page is deleted when its {@link Receipt} shows that Kafka
  * has acknowledged it.
@@ -31,9 +37,15 @@ public final class SpilledStream implements ChangeStream {
   private static final long WAIT_MILLIS = 100;
 
   private enum State {
-    /** The slot has not yielded a change yet, so {@code outboxctl spill} could still add changes to the table. */
+    /**
+     * The slot has not yielded a change yet, so {@code outboxctl spill} could still add changes to
+     * the table.
+     */
     AWAITING_SLOT,
-    /** The next poll reads a page, or, if no page is left, waits until Kafka has acknowledged the pages that were sent. */
+    /**
+     * The next poll reads a page, or, if no page is left, waits until Kafka has acknowledged the
+     * pages that were sent.
+     */
     READING_PAGES,
     /** The last poll has returned a page, whose changes have no receipt yet. */
     PAGE_UNSENT,

@@ -17,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Collects the database sockets that one instance of Debezium's task opens, so that they can be closed when the task stops. Closing them ends a read that would otherwise wait
- * forever. Debezium does not expose its connections, so a socket factory collects them.
+ * Collects the database sockets that one instance of Debezium's task opens, so that they can be
+ * closed when the task stops. Closing them ends a read that would otherwise wait forever. Debezium
+ * does not expose its connections, so a socket factory collects them.
  */
 public final class DebeziumSockets implements AutoCloseable {
 

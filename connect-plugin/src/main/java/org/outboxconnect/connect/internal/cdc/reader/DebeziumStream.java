@@ -29,9 +29,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the slot by running an instance of Debezium's source task, from its start until this stream is closed. Debezium's classes are loaded by name, so that this plugin works with
- * whichever Debezium version is in its plugin folder, and can be loaded even if Debezium is
- * missing.
+ * Reads the slot by running an instance of Debezium's source task, from its start until this stream
+ * is closed. Debezium's classes are loaded by name, so that this plugin works with whichever
+ * Debezium version is in its plugin folder, and can be loaded even if Debezium is missing.
  */
 public final class DebeziumStream implements ChangeStream {
 
@@ -52,14 +52,18 @@ public final class DebeziumStream implements ChangeStream {
   private final Position.Origin origin;
 
   /**
-   * The source partition of all records. This one map replaces the equal map that Debezium creates for each record. If the records kept their separate maps, Connect would have to compare those maps by content.
+   * The source partition of all records. This one map replaces the equal map that Debezium creates
+   * for each record. If the records kept their separate maps, Connect would have to compare those
+   * maps by content.
    */
   private final Map<String, String> partition;
 
   private Position previous = Position.NONE;
 
   /**
-   * The position to confirm to the slot. Debezium confirms whatever offset it reads from Connect's offset storage. This class therefore gives Debezium an offset reader that returns this position instead of the stored offset.
+   * The position to confirm to the slot. Debezium confirms whatever offset it reads from Connect's
+   * offset storage. This class therefore gives Debezium an offset reader that returns this position
+   * instead of the stored offset.
    */
   private volatile @Nullable Position confirmed;
 
@@ -103,7 +107,9 @@ public final class DebeziumStream implements ChangeStream {
     UnrelatedTables unrelated = new UnrelatedTables(database, config);
     Map<String, String> settings = config.forDebezium();
     settings.put("table.exclude.list", unrelated.find());
-    // Pass the connector's PostgreSQL session settings as startup options, because the connector cannot run SET on Debezium's replication connection. The user's options come last, so they take precedence.
+    // Pass the connector's PostgreSQL session settings as startup options, because the connector
+    // cannot run SET on Debezium's replication connection. The user's options come last, so they
+    // take precedence.
     settings.remove("database.options");
     settings.put(
         "driver.options",

@@ -38,7 +38,8 @@ public final class DirectStream implements ChangeStream {
   private static final Logger LOG = LoggerFactory.getLogger(DirectStream.class);
 
   /**
-   * Limits the messages that a poll reads, as a multiple of the batch size. Without this limit, a poll would not return while the slot keeps sending messages that yield no record.
+   * Limits the messages that a poll reads, as a multiple of the batch size. Without this limit, a
+   * poll would not return while the slot keeps sending messages that yield no record.
    */
   private static final int MESSAGES_PER_RECORD = 8;
 
@@ -82,7 +83,8 @@ public final class DirectStream implements ChangeStream {
   public static ChangeStream start(CdcConfig config, Catalog catalog, Position.Origin origin)
       throws SQLException {
     Properties properties = config.driverProperties();
-    // Turn the socket timeout off. If the timeout expired in the middle of a message, the driver would assume that no data is available, and would then misread the rest of the message.
+    // Turn the socket timeout off. If the timeout expired in the middle of a message, the driver
+    // would assume that no data is available, and would then misread the rest of the message.
     properties.setProperty("socketTimeout", "0");
     if (FastPath.sharesClassLoader("org.postgresql.Driver")) {
       properties.putIfAbsent("socketFactory", PeekingSocketFactory.class.getName());
@@ -205,7 +207,9 @@ public final class DirectStream implements ChangeStream {
     ByteBuffer message = stream.readPending();
     SQLException failure = failedStatus;
     if (message == null && failure != null) {
-      // Report the failed status update. It may be the only sign that the connection is lost. If the user's socket factory has replaced PeekingSocketFactory, a read cannot tell a closed connection from an idle connection.
+      // Report the failed status update. It may be the only sign that the connection is lost. If
+      // the user's socket factory has replaced PeekingSocketFactory, a read cannot tell a closed
+      // connection from an idle connection.
       throw failure;
     }
     return message == null && pace.pauseIfBusy() ? stream.readPending() : message;

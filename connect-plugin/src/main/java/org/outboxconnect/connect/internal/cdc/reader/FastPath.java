@@ -59,7 +59,8 @@ public final class FastPath {
   }
 
   /**
-   * Whether a class has the plugin's class loader. Debezium and the JDBC driver must share that class loader, because each of them has to load a class of this plugin by name.
+   * Whether a class has the plugin's class loader. Debezium and the JDBC driver must share that
+   * class loader, because each of them has to load a class of this plugin by name.
    */
   static boolean sharesClassLoader(String className) {
     try {
@@ -69,7 +70,10 @@ public final class FastPath {
     }
   }
 
-  /** Creates the fast path's variant of Debezium's task, and changes {@code settings} as that variant requires. */
+  /**
+   * Creates the fast path's variant of Debezium's task, and changes {@code settings} as that
+   * variant requires.
+   */
   static SourceTask task(CdcConfig config, Map<String, String> settings)
       throws ReflectiveOperationException {
     settings.put("driver.socketFactory", PeekingSocketFactory.class.getName());

@@ -51,7 +51,9 @@ public final class SocketPace {
   }
 
   /**
-   * Waits until the socket has bytes to read. It does not wait inside a call to the JDBC driver, because that call would hold the driver's lock. Other threads need that lock to send confirmations and keep-alives.
+   * Waits until the socket has bytes to read. It does not wait inside a call to the JDBC driver,
+   * because that call would hold the driver's lock. Other threads need that lock to send
+   * confirmations and keep-alives.
    *
    * @return whether bytes have arrived before the deadline, which is a value of {@link
    *     System#nanoTime}

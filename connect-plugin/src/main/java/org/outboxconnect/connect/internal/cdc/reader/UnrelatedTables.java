@@ -11,8 +11,9 @@ import org.outboxconnect.connect.internal.cdc.store.Moment;
 /**
  * Finds the tables that have nothing to do with an outbox, so that Debezium does not load them.
  * Debezium reads the definition of every table that passes its filter, which is slow and fails for
- * some tables. The unrelated tables go into Debezium's exclude list. The alternative, an include list of the outboxes, would miss an outbox that is
- * added, renamed or dropped while its events are in the slot.
+ * some tables. The unrelated tables go into Debezium's exclude list. The alternative, an include
+ * list of the outboxes, would miss an outbox that is added, renamed or dropped while its events are
+ * in the slot.
  */
 final class UnrelatedTables {
 
@@ -71,8 +72,9 @@ final class UnrelatedTables {
   }
 
   /**
-   * Throws if a table that the relay needs has a name that is on Debezium's exclude list. The exception makes the task reconnect with a new exclude list. The slot then redelivers the changes that Debezium has skipped, because no later change has been
-   * handed to Connect.
+   * Throws if a table that the relay needs has a name that is on Debezium's exclude list. The
+   * exception makes the task reconnect with a new exclude list. The slot then redelivers the
+   * changes that Debezium has skipped, because no later change has been handed to Connect.
    */
   void verify(Moment moment) throws SQLException {
     if (publishesAllTables
@@ -87,7 +89,9 @@ final class UnrelatedTables {
   }
 
   /**
-   * Returns the tables that must not be excluded, which are normally the published ones. A publication {@code FOR ALL TABLES} does not show which tables matter, so in that case the method returns the tables in {@code outbox_registry}.
+   * Returns the tables that must not be excluded, which are normally the published ones. A
+   * publication {@code FOR ALL TABLES} does not show which tables matter, so in that case the
+   * method returns the tables in {@code outbox_registry}.
    */
   private Set<String> wanted() throws SQLException {
     Set<String> tables = new HashSet<>();

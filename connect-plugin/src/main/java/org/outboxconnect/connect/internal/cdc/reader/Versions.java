@@ -5,7 +5,8 @@ import java.util.regex.Pattern;
 import org.apache.kafka.connect.errors.ConnectException;
 
 /**
- * Checks the versions of Debezium and the PostgreSQL JDBC driver. The plugin's slim archive includes neither library, so it runs with whichever versions are in the plugin folder.
+ * Checks the versions of Debezium and the PostgreSQL JDBC driver. The plugin's slim archive
+ * includes neither library, so it runs with whichever versions are in the plugin folder.
  */
 final class Versions {
 

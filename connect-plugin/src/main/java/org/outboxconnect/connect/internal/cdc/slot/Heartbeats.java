@@ -12,8 +12,8 @@ import org.outboxconnect.relay.internal.engine.Ticker;
 /**
  * Says when the relay's next heartbeat is due. Each heartbeat carries the <i>acknowledged time</i>:
  * the commit time of the newest earlier heartbeat up to which Kafka has acknowledged every record.
- * A heartbeat writes this time to the database, which lets the view {@code outbox_status} show the relay's progress without waiting for Connect's offset
- * flush.
+ * A heartbeat writes this time to the database, which lets the view {@code outbox_status} show the
+ * relay's progress without waiting for Connect's offset flush.
  */
 public final class Heartbeats {
 
@@ -33,14 +33,21 @@ public final class Heartbeats {
     this.nextNanos = ticker.nanos();
   }
 
-  /** Notes a heartbeat that the relay has read from the slot and is sending to Kafka. The receipt shows when Kafka has acknowledged the records up to that heartbeat. */
+  /**
+   * Notes a heartbeat that the relay has read from the slot and is sending to Kafka. The receipt
+   * shows when Kafka has acknowledged the records up to that heartbeat.
+   */
   public void sent(Position heartbeat, Receipt receipt) {
     inFlight.add(new Sent(receipt, heartbeat.commitMicros()));
   }
 
-  /** Takes the acknowledged time from an offset that Connect has stored. This is needed if the task cannot track each acknowledgment, as with {@code transaction.boundary=interval}. */
+  /**
+   * Takes the acknowledged time from an offset that Connect has stored. This is needed if the task
+   * cannot track each acknowledgment, as with {@code transaction.boundary=interval}.
+   */
   public void stored(Position offset) {
-    // Use the time just before the offset's transaction committed, because Kafka may have only some of that transaction's records.
+    // Use the time just before the offset's transaction committed, because Kafka may have only some
+    // of that transaction's records.
     storedMicros.set(offset.commitMicros() - 1);
   }
 
@@ -54,14 +61,19 @@ public final class Heartbeats {
     while (!inFlight.isEmpty() && inFlight.getFirst().receipt.isAcknowledgedWithHeartbeats()) {
       acknowledgedMicros = inFlight.removeFirst().commitMicros;
     }
-    // If Connect has stored an offset since the last call, its time becomes the acknowledged time. Do not take the maximum of the two times, because the database server's clock can be set back.
+    // If Connect has stored an offset since the last call, its time becomes the acknowledged time.
+    // Do not take the maximum of the two times, because the database server's clock can be set
+    // back.
     long stored = storedMicros.getAndSet(0);
     acknowledgedMicros = stored > 0 ? stored : acknowledgedMicros;
     return ticker.nanos() - nextNanos >= 0
         || acknowledgedMicros - reportedMicros > 3 * TimeUnit.MICROSECONDS.convert(interval);
   }
 
-  /** Starts the next interval, and returns the acknowledged time for the heartbeat that is now written. */
+  /**
+   * Starts the next interval, and returns the acknowledged time for the heartbeat that is now
+   * written.
+   */
   public long begin() {
     reportedMicros = acknowledgedMicros;
     nextNanos = ticker.nanos() + interval.toNanos();

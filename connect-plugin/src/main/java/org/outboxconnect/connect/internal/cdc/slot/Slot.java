@@ -16,7 +16,13 @@ import org.slf4j.LoggerFactory;
  * Decides where streaming resumes at the start of a {@code Session}, which is one connection to the
  * slot.
  *
- * <p>The slot always has every undelivered event. It can also have delivered events, because the slot trails the offset that Connect stores, and because a crash of PostgreSQL rewinds the slot. Resuming at the stored offset avoids sending those events again. After a restore of the database, however, the offset belongs to another WAL history, and resuming at it would skip new events. Comparing the LSN, the system identifier and the timeline cannot rule that out, because a restored database can have the same values for all three. So this class advances the slot to an offset only if the slot contains that offset's transaction.
+ * <p>The slot always has every undelivered event. It can also have delivered events, because the
+ * slot trails the offset that Connect stores, and because a crash of PostgreSQL rewinds the slot.
+ * Resuming at the stored offset avoids sending those events again. After a restore of the database,
+ * however, the offset belongs to another WAL history, and resuming at it would skip new events.
+ * Comparing the LSN, the system identifier and the timeline cannot rule that out, because a
+ * restored database can have the same values for all three. So this class advances the slot to an
+ * offset only if the slot contains that offset's transaction.
  */
 public final class Slot {
 
@@ -25,15 +31,17 @@ public final class Slot {
   /**
    * Matches the SQLSTATEs of an exceeded limit: temporary files, disk, memory, program limits and
    * cancellation. Verifying an offset peeks into the slot, which makes the server store whole
-   * transactions. A peek that exceeds a limit would exceed it again on every retry, so the session continues
-   * without the verification. Streaming does not hit the same limit, because the server then sends
-   * the changes instead of storing them as a query's result.
+   * transactions. A peek that exceeds a limit would exceed it again on every retry, so the session
+   * continues without the verification. Streaming does not hit the same limit, because the server
+   * then sends the changes instead of storing them as a query's result.
    */
   private static final String OVER_A_LIMIT = "53...|54...|57014";
 
   /**
-   * Remembers the LSN that the standbys have to reach before the slot may be advanced past the spilled events. A standby that has reached this LSN has the table rows in which those events are stored. A task keeps this LSN across sessions. If each session chose
-   * the current LSN instead, a lagging standby might never reach it.
+   * Remembers the LSN that the standbys have to reach before the slot may be advanced past the
+   * spilled events. A standby that has reached this LSN has the table rows in which those events
+   * are stored. A task keeps this LSN across sessions. If each session chose the current LSN
+   * instead, a lagging standby might never reach it.
    */
   public static final class SpillWait {
     private long lastSpilledMicros;
@@ -51,7 +59,8 @@ public final class Slot {
   }
 
   /**
-   * Advances the slot to the offset that Connect has stored, if that offset is proven to belong to this database's WAL history.
+   * Advances the slot to the offset that Connect has stored, if that offset is proven to belong to
+   * this database's WAL history.
    *
    * @return the offset if it can be used to suppress duplicates, otherwise {@link Position#NONE}
    */
@@ -84,7 +93,10 @@ public final class Slot {
     } else if (stored.isFromDebezium()
         && stored.commitLsn() > 0
         && stored.commitLsn() < confirmed) {
-      // The offset was stored by a plain Debezium connector, and the slot is ahead of it, so events may have been skipped. The offsets of our own connector need no such test. Our connector records in the database each LSN that it confirms, so the database itself detects a slot that has moved further.
+      // The offset was stored by a plain Debezium connector, and the slot is ahead of it, so events
+      // may have been skipped. The offsets of our own connector need no such test. Our connector
+      // records in the database each LSN that it confirms, so the database itself detects a slot
+      // that has moved further.
       store.reportGap(
           "slot \"%s\" is at %s, beyond the stored offset %s"
               .formatted(
@@ -97,13 +109,16 @@ public final class Slot {
 
   /**
    * Moves the slot past the last spilled transaction, if the slot still contains that transaction.
-   * The slot still contains it when the spill was interrupted before it had advanced the slot, or when a crash
-   * has undone the advance. The slot keeps its position if it cannot be proven to contain the
-   * transaction, or if the standbys do not have the spilled events yet. The slot then repeats the
-   * spilled events, which causes duplicates.
+   * The slot still contains it when the spill was interrupted before it had advanced the slot, or
+   * when a crash has undone the advance. The slot keeps its position if it cannot be proven to
+   * contain the transaction, or if the standbys do not have the spilled events yet. The slot then
+   * repeats the spilled events, which causes duplicates.
    *
    * <p>A task with {@code on.violation=park} waits for the standbys instead of accepting the
-   * duplicates. When the slot delivers an event that is already held, that event moves to the end of the held events. The held events are then in the wrong order until the slot has delivered all of them again. If a later session advanced the slot past the remaining events before that, the order would stay wrong.
+   * duplicates. When the slot delivers an event that is already held, that event moves to the end
+   * of the held events. The held events are then in the wrong order until the slot has delivered
+   * all of them again. If a later session advanced the slot past the remaining events before that,
+   * the order would stay wrong.
    */
   public void passSpilled(SpillStore.State spills) throws SQLException, InterruptedException {
     Position last = spills.lastSpilled();
@@ -153,7 +168,10 @@ public final class Slot {
   }
 
   /**
-   * Reports a possible gap, with the reason why the stored offset cannot be used. Returns {@link Position#NONE}, which the caller uses in place of that offset. If the connector requires exactly-once delivery, this method throws after the report, because resuming without an offset can send duplicates.
+   * Reports a possible gap, with the reason why the stored offset cannot be used. Returns {@link
+   * Position#NONE}, which the caller uses in place of that offset. If the connector requires
+   * exactly-once delivery, this method throws after the report, because resuming without an offset
+   * can send duplicates.
    */
   public Position rejectOffset(String reason) throws SQLException {
     store.reportGap(reason);

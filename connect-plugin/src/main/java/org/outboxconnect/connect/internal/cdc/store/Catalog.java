@@ -5,11 +5,15 @@ import java.util.List;
 import java.util.Map;
 import org.outboxconnect.connect.internal.cdc.change.Column;
 
-/** Answers the CDC relay's questions about the tables and the logical decoding messages that arrive through the slot. */
+/**
+ * Answers the CDC relay's questions about the tables and the logical decoding messages that arrive
+ * through the slot.
+ */
 public interface Catalog {
 
   /**
-   * Returns the quoted names of the installations that {@link #findInstallations} last found. An installation is a schema in which the outbox migrations ran.
+   * Returns the quoted names of the installations that {@link #findInstallations} last found. An
+   * installation is a schema in which the outbox migrations ran.
    */
   List<String> installations();
 
@@ -22,11 +26,16 @@ public interface Catalog {
   /** The columns of an outbox, by name. */
   Map<String, Column> columns(String schema, String table) throws SQLException;
 
-  /** Whether a table that is not listed in {@code outbox_registry} may nevertheless be an outbox, so that its rows are events. */
+  /**
+   * Whether a table that is not listed in {@code outbox_registry} may nevertheless be an outbox, so
+   * that its rows are events.
+   */
   boolean mayBeOutbox(String schema, String table, List<String> columns) throws SQLException;
 
   /**
-   * Whether a table that is not listed in {@code outbox_registry} is merely a copy of an outbox, such as a backup or an archive. Such a copy is in the publication only because the publication includes all tables of the database or of a schema.
+   * Whether a table that is not listed in {@code outbox_registry} is merely a copy of an outbox,
+   * such as a backup or an archive. Such a copy is in the publication only because the publication
+   * includes all tables of the database or of a schema.
    *
    * @param transactionId the transaction that has inserted into the table
    */
@@ -35,7 +44,8 @@ public interface Catalog {
 
   /**
    * The latest commit time up to which logical decoding messages with this prefix are meant for
-   * this slot. Every slot receives every message, so the relay uses this time to filter out the messages that are not meant for it.
+   * this slot. Every slot receives every message, so the relay uses this time to filter out the
+   * messages that are not meant for it.
    */
   double messagesUntilMicros(String prefix) throws SQLException;
 }

@@ -6,11 +6,15 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.delivery.Receipt;
 
-/** The stream of changes that the CDC relay reads from the slot, starting at the slot's current position. A stream lasts until the relay reconnects. */
+/**
+ * The stream of changes that the CDC relay reads from the slot, starting at the slot's current
+ * position. A stream lasts until the relay reconnects.
+ */
 public interface ChangeStream extends AutoCloseable {
 
   /**
-   * Returns the next changes in the form of Debezium's change events, each with a {@link Position} as its offset. If no change arrives within a short time, the list is empty.
+   * Returns the next changes in the form of Debezium's change events, each with a {@link Position}
+   * as its offset. If no change arrives within a short time, the list is empty.
    */
   List<SourceRecord> poll() throws SQLException, InterruptedException;
 
@@ -22,11 +26,17 @@ public interface ChangeStream extends AutoCloseable {
     return false;
   }
 
-  /** Throws if the stream may have omitted a change of an outbox before the given moment. That can happen if Debezium's table filter excludes a table that has since become part of the publication. */
+  /**
+   * Throws if the stream may have omitted a change of an outbox before the given moment. That can
+   * happen if Debezium's table filter excludes a table that has since become part of the
+   * publication.
+   */
   default void verify(Moment moment) throws SQLException {}
 
   /**
-   * Gives the stream the {@link Receipt} that shows when Kafka has acknowledged the records of the last poll. The receipt covers every change of that poll, except the changes that the relay has held or dropped. Call this method before the next poll.
+   * Gives the stream the {@link Receipt} that shows when Kafka has acknowledged the records of the
+   * last poll. The receipt covers every change of that poll, except the changes that the relay has
+   * held or dropped. Call this method before the next poll.
    */
   default void sent(Receipt receipt) {}
 

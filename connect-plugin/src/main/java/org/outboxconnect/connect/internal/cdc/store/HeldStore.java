@@ -8,8 +8,10 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives access to the slot's parked and held events in the table {@code outbox_held} of one installation. An installation is a schema in which the outbox migrations ran. Each event has a sequence number, and the events of an aggregate are sent in
- * that order. An aggregate is identified by a hash of its type and ID.
+ * Gives access to the slot's parked and held events in the table {@code outbox_held} of one
+ * installation. An installation is a schema in which the outbox migrations ran. Each event has a
+ * sequence number, and the events of an aggregate are sent in that order. An aggregate is
+ * identified by a hash of its type and ID.
  */
 public interface HeldStore {
 
@@ -32,14 +34,16 @@ public interface HeldStore {
   /**
    * Why an event is held.
    *
-   * @param rule the rule that a parked event has violated, or the reason why an event in the state {@link HeldState#QUEUED} waits
+   * @param rule the rule that a parked event has violated, or the reason why an event in the state
+   *     {@link HeldState#QUEUED} waits
    */
   record HoldReason(HeldState state, @Nullable String rule) {}
 
   /**
    * An event to store.
    *
-   * @param table the event's outbox as {@code schema.table}, or null if the event does not name a table
+   * @param table the event's outbox as {@code schema.table}, or null if the event does not name a
+   *     table
    * @param lsn the LSN of the event, or 0 for a fallback row
    * @param commitMicros the commit time of the event's transaction, or 0 if that time is unknown
    */
@@ -56,7 +60,9 @@ public interface HeldStore {
   /**
    * A stored event.
    *
-   * @param columns the event's content, or null if the event must not be sent yet. That is the case if the event is parked, or if its aggregate has an event on an earlier page of {@link HeldStore#page}
+   * @param columns the event's content, or null if the event must not be sent yet. That is the case
+   *     if the event is parked, or if its aggregate has an event on an earlier page of {@link
+   *     HeldStore#page}
    */
   record Row(
       long sequence,
@@ -75,7 +81,8 @@ public interface HeldStore {
    * The state of the held events after the operators' last change.
    *
    * @param count a number that rises whenever an operator retries or discards an event
-   * @param parkedTopics the topics whose events all wait for an operator, because each of these topics has refused two events in a short time
+   * @param parkedTopics the topics whose events all wait for an operator, because each of these
+   *     topics has refused two events in a short time
    */
   record OperatorChanges(long count, List<String> missingTopics, List<String> parkedTopics) {}
 
@@ -87,7 +94,9 @@ public interface HeldStore {
   record Failed(long sequence, long aggregate, String reason, int attempts) {}
 
   /**
-   * Whether the relay can retry parked events automatically. That needs an outbox schema that supports {@link #failed} and {@link #parked}. With an older schema, only an operator can retry an event.
+   * Whether the relay can retry parked events automatically. That needs an outbox schema that
+   * supports {@link #failed} and {@link #parked}. With an older schema, only an operator can retry
+   * an event.
    */
   boolean canRetry();
 
@@ -117,7 +126,9 @@ public interface HeldStore {
   record Discard(long lsn, UUID id, @Nullable String fallbackOf) {
 
     /**
-     * Whether a change from the slot is the original event that this discard identifies. The caller passes the LSN and the table of a change that has the same event ID. The table is null for a logical decoding message.
+     * Whether a change from the slot is the original event that this discard identifies. The caller
+     * passes the LSN and the table of a change that has the same event ID. The table is null for a
+     * logical decoding message.
      */
     public boolean covers(long changeLsn, @Nullable String table) {
       return fallbackOf == null ? changeLsn == lsn : fallbackOf.equals(table) && changeLsn < lsn;
@@ -125,8 +136,8 @@ public interface HeldStore {
   }
 
   /**
-   * Returns a {@link Discard} for each event with one of these IDs that an operator has discarded or corrected. The result is empty if the outbox schema is
-   * too old to record discards.
+   * Returns a {@link Discard} for each event with one of these IDs that an operator has discarded
+   * or corrected. The result is empty if the outbox schema is too old to record discards.
    */
   List<Discard> discards(List<UUID> ids) throws SQLException;
 
@@ -147,8 +158,10 @@ public interface HeldStore {
 
   /**
    * Appends events in one durable transaction, and returns the sequence number of the first. An
-   * event that is already stored moves to the end instead. Such an event keeps its sequence number in two cases. The first is that the event is a fallback row. The second is that a fallback row of the same aggregate was stored after the event, and the relay has reconnected since. A discarded event is not
-   * stored again.
+   * event that is already stored moves to the end instead. Such an event keeps its sequence number
+   * in two cases. The first is that the event is a fallback row. The second is that a fallback row
+   * of the same aggregate was stored after the event, and the relay has reconnected since. A
+   * discarded event is not stored again.
    */
   long append(List<NewRow> rows) throws SQLException;
 
@@ -168,6 +181,9 @@ public interface HeldStore {
    */
   void parkRefused(long sequence, String topic, String cause) throws SQLException;
 
-  /** Deletes the held events that Kafka has acknowledged. If such an event has a {@code RETAINED} row in its outbox, this method marks that row as published. */
+  /**
+   * Deletes the held events that Kafka has acknowledged. If such an event has a {@code RETAINED}
+   * row in its outbox, this method marks that row as published.
+   */
   void delete(List<Long> sequences) throws SQLException;
 }

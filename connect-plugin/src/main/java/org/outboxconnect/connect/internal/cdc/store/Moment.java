@@ -1,8 +1,8 @@
 package org.outboxconnect.connect.internal.cdc.store;
 
 /**
- * The state of the PostgreSQL server at one moment: the end of the WAL, the server's clock, and a hash of the
- * publication's table names.
+ * The state of the PostgreSQL server at one moment: the end of the WAL, the server's clock, and a
+ * hash of the publication's table names.
  */
 public record Moment(long lsn, long micros, long publishedTables) {
 

@@ -4,7 +4,10 @@ import java.sql.SQLException;
 import java.util.Optional;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 
-/** The CDC relay's database operations that concern the replication slot and the standbys that could take the slot over. */
+/**
+ * The CDC relay's database operations that concern the replication slot and the standbys that could
+ * take the slot over.
+ */
 public interface SlotStore {
 
   /**
@@ -14,18 +17,23 @@ public interface SlotStore {
   long idlePosition() throws SQLException;
 
   /**
-   * Whether the slot contains the transaction of a position. The transaction is recognized by its ID and commit time. It either ends at the position's commit LSN, or is the first transaction to commit after that LSN.
+   * Whether the slot contains the transaction of a position. The transaction is recognized by its
+   * ID and commit time. It either ends at the position's commit LSN, or is the first transaction to
+   * commit after that LSN.
    */
   boolean contains(Position position) throws SQLException;
 
   /**
    * Whether a position belongs to a former slot, and precedes that slot's retirement. To retire a
-   * slot is to drop it after its undelivered events have been moved to tables. A result of true means that the position's transaction has not been undone, even if the database has since moved to a server with another WAL.
+   * slot is to drop it after its undelivered events have been moved to tables. A result of true
+   * means that the position's transaction has not been undone, even if the database has since moved
+   * to a server with another WAL.
    */
   boolean precedesRetirement(Position position) throws SQLException;
 
   /**
-   * Records in the database that the relay is confirming an LSN. Call this method before every confirmation. Without the record, it would look as if another program had advanced the slot.
+   * Records in the database that the relay is confirming an LSN. Call this method before every
+   * confirmation. Without the record, it would look as if another program had advanced the slot.
    */
   void recordConfirmation(long lsn) throws SQLException;
 
@@ -39,7 +47,10 @@ public interface SlotStore {
   /** Returns the end of the WAL. No change has been written at or after this LSN. */
   long endOfWal() throws SQLException;
 
-  /** Returns the LSN up to which the WAL is flushed. Every committed transaction lies before this LSN. */
+  /**
+   * Returns the LSN up to which the WAL is flushed. Every committed transaction lies before this
+   * LSN.
+   */
   long flushedLsn() throws SQLException;
 
   /**
@@ -48,6 +59,9 @@ public interface SlotStore {
    */
   Optional<String> standbyBehind(String installation, long lsn) throws SQLException;
 
-  /** Waits up to a few seconds for the standbys to receive all committed transactions, and returns whether they have received them. */
+  /**
+   * Waits up to a few seconds for the standbys to receive all committed transactions, and returns
+   * whether they have received them.
+   */
   boolean awaitStandbys(String installation) throws SQLException, InterruptedException;
 }

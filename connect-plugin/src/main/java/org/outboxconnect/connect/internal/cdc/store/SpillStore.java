@@ -10,11 +10,14 @@ import org.outboxconnect.connect.internal.cdc.change.Position;
 public interface SpillStore {
 
   /**
-   * The state of the spilled changes at the start of a session. A session (the class {@code Session}) is one connection of the relay to the slot.
+   * The state of the spilled changes at the start of a session. A session (the class {@code
+   * Session}) is one connection of the relay to the slot.
    *
-   * @param isOffsetStale true if the offset that Connect has stored does not prove that the spilled changes were sent. That is the case if spilled changes were waiting when this session, or an earlier session, began with that same offset
-   * @param inheritedUntil the changes up to this sequence number were spilled on another PostgreSQL cluster,
-   *     before the database moved to this cluster
+   * @param isOffsetStale true if the offset that Connect has stored does not prove that the spilled
+   *     changes were sent. That is the case if spilled changes were waiting when this session, or
+   *     an earlier session, began with that same offset
+   * @param inheritedUntil the changes up to this sequence number were spilled on another PostgreSQL
+   *     cluster, before the database moved to this cluster
    * @param lastSpilled the end of the last spilled transaction
    */
   record State(
@@ -46,10 +49,16 @@ public interface SpillStore {
 
   State state();
 
-  /** Returns the sequence number of the first change of a position's transaction. The result is empty if that transaction is not among the spilled changes. */
+  /**
+   * Returns the sequence number of the first change of a position's transaction. The result is
+   * empty if that transaction is not among the spilled changes.
+   */
   OptionalLong sequenceOf(Position position) throws SQLException;
 
-  /** Returns the next changes after a sequence number. Throws if {@code outboxctl spill} has run since the session began. */
+  /**
+   * Returns the next changes after a sequence number. Throws if {@code outboxctl spill} has run
+   * since the session began.
+   */
   List<Row> page(long afterSequence) throws SQLException;
 
   Deleted delete(long afterSequence, long untilSequence) throws SQLException;

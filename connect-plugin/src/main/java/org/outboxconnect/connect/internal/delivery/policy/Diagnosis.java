@@ -5,7 +5,8 @@ import org.outboxconnect.relay.internal.engine.Refusal;
 /**
  * The result of trying a failed event again on a copy of the connector's SMTs and converters.
  *
- * @param cause the name of the exception's class. The exception's message is omitted, because it can quote the event
+ * @param cause the name of the exception's class. The exception's message is omitted, because it
+ *     can quote the event
  */
 public record Diagnosis(String cause, Kind kind) {
 
@@ -15,12 +16,16 @@ public record Diagnosis(String cause, Kind kind) {
   /** Whether the event has also failed on the copy of the SMTs and converters. */
   public enum Kind {
     /**
-     * The event does not fail on the copy, or the copy cannot be created. Since the copy does not reproduce the fault, further trials on the copy cannot show when the fault ends.
+     * The event does not fail on the copy, or the copy cannot be created. Since the copy does not
+     * reproduce the fault, further trials on the copy cannot show when the fault ends.
      */
     NOT_REPEATED,
     /** The event fails on the copy too. */
     REPEATED,
-    /** The event fails on the copy too, with a timeout, a network error or a {@code RetriableException}. */
+    /**
+     * The event fails on the copy too, with a timeout, a network error or a {@code
+     * RetriableException}.
+     */
     UNREACHABLE
   }
 

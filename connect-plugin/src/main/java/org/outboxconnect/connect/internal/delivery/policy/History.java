@@ -8,13 +8,14 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * What the earlier tasks of a connector have learned about failing topics and events. Whenever a task requests a restart, for
- * whatever reason, it passes the whole history on to its <i>successor</i>, the task that replaces
- * it.
+ * What the earlier tasks of a connector have learned about failing topics and events. Whenever a
+ * task requests a restart, for whatever reason, it passes the whole history on to its
+ * <i>successor</i>, the task that replaces it.
  *
  * @param windows the maximum number of bytes that may be sent but not yet acknowledged, by topic
  * @param topics the latest fault of each topic that has had one
- * @param diagnosed the hashed IDs of the undelivered events that a task has tried on a copy of the SMTs, to find out why they failed (see {@link Diagnosis}). The latest event comes first
+ * @param diagnosed the hashed IDs of the undelivered events that a task has tried on a copy of the
+ *     SMTs, to find out why they failed (see {@link Diagnosis}). The latest event comes first
  * @param failures how many tasks in a row have failed without delivering or parking an event
  */
 public record History(
@@ -28,7 +29,10 @@ public record History(
   public static final History NONE =
       new History(Origin.NONE, Map.of(), Map.of(), Suspects.NONE, List.of(), 0);
 
-  /** The maximum length of the list {@code diagnosed}. It is limited, because the whole history has to fit into the request with which a task asks for its restart. */
+  /**
+   * The maximum length of the list {@code diagnosed}. It is limited, because the whole history has
+   * to fit into the request with which a task asks for its restart.
+   */
   private static final int MAX_DIAGNOSED = 50;
 
   /** Why the previous task has asked for a restart. */
@@ -42,7 +46,10 @@ public record History(
 
   /** The kind of problem that a task has had with a topic. */
   public enum Fault {
-    /** Kafka did not acknowledge a record, although the brokers were reachable and reported no fault. */
+    /**
+     * Kafka did not acknowledge a record, although the brokers were reachable and reported no
+     * fault.
+     */
     STALLED,
     /**
      * The producer was denied access to the topic, or a partition was unavailable. The successor
@@ -50,17 +57,25 @@ public record History(
      */
     UNWRITABLE,
     /**
-     * The task predicted a record's partition wrongly. One partition was unavailable, and the task sent a record that it expected to go to a different, healthy partition. Kafka did not acknowledge that record. The successor holds
-     * the whole topic while any partition is unavailable.
+     * The task predicted a record's partition wrongly. One partition was unavailable, and the task
+     * sent a record that it expected to go to a different, healthy partition. Kafka did not
+     * acknowledge that record. The successor holds the whole topic while any partition is
+     * unavailable.
      */
     MISPREDICTED,
-    /** The topic does not exist, and neither Connect nor the broker has created it. The successor holds the topic's events while the topic is missing. */
+    /**
+     * The topic does not exist, and neither Connect nor the broker has created it. The successor
+     * holds the topic's events while the topic is missing.
+     */
     MISSING,
-    /** The topic is missing, as with {@link #MISSING}, but its events cannot be held. The successor therefore fails when it starts. */
+    /**
+     * The topic is missing, as with {@link #MISSING}, but its events cannot be held. The successor
+     * therefore fails when it starts.
+     */
     BLOCKING,
     /**
-     * Kafka has refused one of several records that were in flight to the topic. The successor sends that topic's
-     * records one at a time, to find the refused record.
+     * Kafka has refused one of several records that were in flight to the topic. The successor
+     * sends that topic's records one at a time, to find the refused record.
      */
     REFUSING
   }
@@ -68,13 +83,15 @@ public record History(
   /**
    * A topic's fault.
    *
-   * @param fewestInSync a number of in-sync replicas that has proved too low for this topic, or 0 if no such number is known. The proof is a <i>stall</i>: Kafka did not acknowledge a record while {@code TopicFacts.Partitions} reported this number
+   * @param fewestInSync a number of in-sync replicas that has proved too low for this topic, or 0
+   *     if no such number is known. The proof is a <i>stall</i>: Kafka did not acknowledge a record
+   *     while {@code TopicFacts.Partitions} reported this number
    */
   public record Note(Fault fault, long atMillis, int fewestInSync) {
 
     /**
-     * How long a stall counts as evidence that the topic's {@code min.insync.replicas} is above {@code fewestInSync}. The evidence
-     * expires, because an operator may lower that setting.
+     * How long a stall counts as evidence that the topic's {@code min.insync.replicas} is above
+     * {@code fewestInSync}. The evidence expires, because an operator may lower that setting.
      */
     private static final long STALL_EVIDENCE_MILLIS = 300_000;
 
@@ -97,7 +114,9 @@ public record History(
     topics = Collections.unmodifiableMap(new TreeMap<>(topics));
   }
 
-  /** Returns the topics whose latest fault is of the given kind, and was noted after the given time. */
+  /**
+   * Returns the topics whose latest fault is of the given kind, and was noted after the given time.
+   */
   public List<String> topicsWith(Fault fault, long sinceMillis) {
     return topics.entrySet().stream()
         .filter(each -> each.getValue().fault == fault && each.getValue().atMillis > sinceMillis)

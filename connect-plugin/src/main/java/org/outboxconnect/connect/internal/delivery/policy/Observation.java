@@ -5,7 +5,10 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.delivery.policy.Suspects.Event;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
-/** What a task has seen of its worker, its producer and Kafka. The {@link Policy} decides how the task reacts to each observation. */
+/**
+ * What a task has seen of its worker, its producer and Kafka. The {@link Policy} decides how the
+ * task reacts to each observation.
+ */
 public sealed interface Observation {
 
   /** The task has seen nothing that needs a decision. */
@@ -23,9 +26,11 @@ public sealed interface Observation {
   /**
    * The oldest record in flight has reached the producer, and Kafka has not acknowledged it.
    *
-   * @param steadySeconds for how long Kafka has been reachable, and has reported the same state of the topics
+   * @param steadySeconds for how long Kafka has been reachable, and has reported the same state of
+   *     the topics
    * @param topics the topics with records in flight
-   * @param awaitedTopic the missing topic for which the task's thread is blocked in a send; null if there is no such topic
+   * @param awaitedTopic the missing topic for which the task's thread is blocked in a send; null if
+   *     there is no such topic
    */
   record Stall(
       Event oldest,
@@ -39,7 +44,8 @@ public sealed interface Observation {
   /**
    * The state of the task's producer during a {@link Stall}.
    *
-   * @param splits how many batches the producer has split during the stall because they were too large; NaN if the producer's metrics are missing
+   * @param splits how many batches the producer has split during the stall because they were too
+   *     large; NaN if the producer's metrics are missing
    * @param lendsLogin whether the task can ask Kafka about topics with the producer's credentials
    */
   record Producer(
@@ -48,7 +54,10 @@ public sealed interface Observation {
   /**
    * The state of a topic that has records in flight during a {@link Stall}.
    *
-   * @param fewestInSync the lowest number of in-sync replicas among the partitions that have a replica out of sync. It is 0 if there is no such partition. It is also 0 if the task can read the topic's {@code min.insync.replicas}, because {@code access} then says whether enough replicas are in sync
+   * @param fewestInSync the lowest number of in-sync replicas among the partitions that have a
+   *     replica out of sync. It is 0 if there is no such partition. It is also 0 if the task can
+   *     read the topic's {@code min.insync.replicas}, because {@code access} then says whether
+   *     enough replicas are in sync
    * @param hasExisted whether this task has seen the topic exist
    * @param hasLostPartitions whether the topic has fewer partitions than this task has seen before
    * @param mayRefuseBatch false if the topic is known to accept the producer's largest batch
@@ -65,17 +74,20 @@ public sealed interface Observation {
    * The records in flight for one topic.
    *
    * @param seconds for how long the oldest of these records has been in flight
-   * @param isAnyForUnavailablePartition whether the task expects any of these records to go to an unavailable partition
+   * @param isAnyForUnavailablePartition whether the task expects any of these records to go to an
+   *     unavailable partition
    */
   record Waiting(long bytes, long seconds, boolean isAnyForUnavailablePartition) {}
 
   /**
-   * The polling relay is about to send an event that may be a <i>suspect</i>. A suspect is an event at which an earlier task has failed; see {@link Suspects}.
+   * The polling relay is about to send an event that may be a <i>suspect</i>. A suspect is an event
+   * at which an earlier task has failed; see {@link Suspects}.
    */
   record SuspectIsNext(Event event, long taskSeconds, Passed passed) implements Observation {}
 
   /**
-   * Connect has skipped an event of the polling relay, because an SMT or a converter threw an exception.
+   * Connect has skipped an event of the polling relay, because an SMT or a converter threw an
+   * exception.
    *
    * @param inARow how many events of the same topic Connect has skipped since an event of that
    *     topic was last delivered, or since the topic was last held
@@ -86,7 +98,8 @@ public sealed interface Observation {
   /**
    * An SMT, a converter or the producer has caused the task to fail at an event.
    *
-   * @param isOldest whether Kafka has acknowledged every earlier event of the failed event's topic and aggregate
+   * @param isOldest whether Kafka has acknowledged every earlier event of the failed event's topic
+   *     and aggregate
    */
   record FailedAtEvent(
       Event event, Diagnosis diagnosis, boolean isOldest, Passed passed, Parking parking)
@@ -95,11 +108,16 @@ public sealed interface Observation {
   /** An SMT, a converter or the producer has caused the task to fail at a heartbeat. */
   record FailedAtHeartbeat(Diagnosis diagnosis) implements Observation {}
 
-  /** An SMT has dropped an event that the task had earlier <i>probed</i>, that is, tried on a copy of the SMTs. An SMT that drops duplicates may have recorded the event as seen during that trial, so the drop may be a mistake. */
+  /**
+   * An SMT has dropped an event that the task had earlier <i>probed</i>, that is, tried on a copy
+   * of the SMTs. An SMT that drops duplicates may have recorded the event as seen during that
+   * trial, so the drop may be a mistake.
+   */
   record DroppedAfterProbe(Event event) implements Observation {}
 
   /**
-   * The task has failed because Kafka has refused a record. The cause lies in the record itself, for example in its size.
+   * The task has failed because Kafka has refused a record. The cause lies in the record itself,
+   * for example in its size.
    */
   record RecordRefused(String topic, String cause, boolean wasAlone) implements Observation {}
 

@@ -22,7 +22,8 @@ import org.outboxconnect.connect.internal.delivery.policy.Verdict.Action;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
 /**
- * Decides whether a task retries an event, holds a topic's events, parks an event or restarts. No other class makes these decisions.
+ * Decides whether a task retries an event, holds a topic's events, parks an event or restarts. No
+ * other class makes these decisions.
  *
  * <p>A task's <i>successor</i> is the task that replaces it after a restart. A <i>suspect</i> is an
  * event at which an earlier task has failed; see {@link Suspects}. A <i>probe</i> tries an event on
@@ -44,15 +45,19 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   private static final int OUTAGE_BACKOFF_SECONDS = 5;
 
   /**
-   * A task that starts within this time after a restart request is assumed to have been started by that request. A restart takes up to 10 seconds, so a task that starts later must have been restarted
-   * by an operator.
+   * A task that starts within this time after a restart request is assumed to have been started by
+   * that request. A restart takes up to 10 seconds, so a task that starts later must have been
+   * restarted by an operator.
    */
   private static final long RESTART_MILLIS = 20_000;
 
   private static final int HEALTHY_SECONDS = 10;
 
   /**
-   * How many events of one topic Connect may skip in a row before the task holds that topic. Connect skips an event after an exception in an SMT or a converter. The polling relay stops reading new events once it has too many unsendable events. Without this limit, the skipped events of one topic could bring it to that point.
+   * How many events of one topic Connect may skip in a row before the task holds that topic.
+   * Connect skips an event after an exception in an SMT or a converter. The polling relay stops
+   * reading new events once it has too many unsendable events. Without this limit, the skipped
+   * events of one topic could bring it to that point.
    */
   private static final int MAX_SKIPPED_IN_A_ROW = 100;
 
@@ -60,7 +65,8 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   private static final int SUSPECT_TOPIC_SECONDS = 60;
 
   /**
-   * Decides how the task should react to an observation. This method has no side effect: the caller carries out the returned {@link Verdict}.
+   * Decides how the task should react to an observation. This method has no side effect: the caller
+   * carries out the returned {@link Verdict}.
    */
   public Verdict decide(Observation observation, History history, long nowMillis) {
     if (observation instanceof Stall stall) {
@@ -97,7 +103,9 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   }
 
   /**
-   * Returns the missing topics whose events cannot be held. If there are any, a new task has to fail when it starts. The previous task could not fail by itself, because its thread was blocked in a send to such a topic.
+   * Returns the missing topics whose events cannot be held. If there are any, a new task has to
+   * fail when it starts. The previous task could not fail by itself, because its thread was blocked
+   * in a send to such a topic.
    */
   public List<String> blockingTopics(History history, long nowMillis) {
     List<String> topics =
@@ -121,8 +129,11 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   }
 
   /**
-   * Restarts a healthy task whose producer has lost its metrics. The metrics get lost after a restart, if Connect starts the new task while the stuck old task is still closing. Closing the old producer then unregisters the new
-   * producer's MBeans, which have the same names. Another restart restores the MBeans, because a task that is not stuck closes its producer before its successor starts.
+   * Restarts a healthy task whose producer has lost its metrics. The metrics get lost after a
+   * restart, if Connect starts the new task while the stuck old task is still closing. Closing the
+   * old producer then unregisters the new producer's MBeans, which have the same names. Another
+   * restart restores the MBeans, because a task that is not stuck closes its producer before its
+   * successor starts.
    */
   private static Verdict withoutMetrics(MetricsMissing missing, History history) {
     return history.origin() == Origin.FAULT && missing.seconds() >= HEALTHY_SECONDS
@@ -134,7 +145,9 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   }
 
   /**
-   * Delays a suspect of the polling relay if the task has only just started. Another record should be delivered first, to show that the SMTs and converters work. The polling relay has no heartbeats that could show this, so the delay gives other events time to go first.
+   * Delays a suspect of the polling relay if the task has only just started. Another record should
+   * be delivered first, to show that the SMTs and converters work. The polling relay has no
+   * heartbeats that could show this, so the delay gives other events time to go first.
    */
   private static Verdict beforeSuspect(SuspectIsNext next, History history) {
     if (next.taskSeconds() < SUSPECT_TOPIC_SECONDS
@@ -183,7 +196,9 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   }
 
   /**
-   * Whether the event can be parked without proof that it is at fault. That is harmless if the relay retries the parked event automatically. If the real cause is an outage, the relay's probes of the parked event detect the end of that outage, however long it lasts.
+   * Whether the event can be parked without proof that it is at fault. That is harmless if the
+   * relay retries the parked event automatically. If the real cause is an outage, the relay's
+   * probes of the parked event detect the end of that outage, however long it lasts.
    */
   private static boolean isParkingHarmless(FailedAtEvent failed) {
     return failed.parking() == Parking.REPEATED

@@ -19,16 +19,21 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
 /**
  * The part of the {@link Policy} for a <i>stall</i>: a record that stays in the producer because
- * Kafka does not acknowledge it. The producer retries forever, and the task can remove a record from the producer only by restarting. The task restarts only if its successor, the task that replaces it, can do better:
- * hold the events of an unavailable partition, create the topic again, choose a partition that exists, or send smaller
- * batches. If a restart would not help, the record waits in the producer, while the events of the other partitions are still delivered.
+ * Kafka does not acknowledge it. The producer retries forever, and the task can remove a record
+ * from the producer only by restarting. The task restarts only if its successor, the task that
+ * replaces it, can do better: hold the events of an unavailable partition, create the topic again,
+ * choose a partition that exists, or send smaller batches. If a restart would not help, the record
+ * waits in the producer, while the events of the other partitions are still delivered.
  */
 record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
 
   /** How long a record must wait before the task acts on a cause that Kafka does not report. */
   private static final int STALL_SECONDS = 20;
 
-  /** How long a stall must last before the task restarts again, if an earlier restart did not end the stall. */
+  /**
+   * How long a stall must last before the task restarts again, if an earlier restart did not end
+   * the stall.
+   */
   private static final int REPEAT_SECONDS = 300;
 
   /**
@@ -38,7 +43,8 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
   private static final long SAME_STALL_MILLIS = 60_000;
 
   /**
-   * How long Kafka must report the same state of the topics before the task acts on that state. A broker creates a topic or elects a leader within this time, so neither causes a restart.
+   * How long Kafka must report the same state of the topics before the task acts on that state. A
+   * broker creates a topic or elects a leader within this time, so neither causes a restart.
    */
   private static final int CONFIRMED_SECONDS = 3;
 
@@ -47,7 +53,8 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
   private static final int MAX_NAMED_TOPICS = 5;
 
   /**
-   * The largest window that this class assigns to a topic. A <i>window</i> is the maximum number of bytes that may be in flight to one topic. This value is Kafka's default batch size.
+   * The largest window that this class assigns to a topic. A <i>window</i> is the maximum number of
+   * bytes that may be in flight to one topic. This value is Kafka's default batch size.
    */
   private static final long FIRST_WINDOW = 16_384;
 
@@ -82,7 +89,10 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
     return withoutReportedCause();
   }
 
-  /** Finds a topic that was recreated with fewer partitions. Its records in flight may be waiting for a partition that no longer exists. */
+  /**
+   * Finds a topic that was recreated with fewer partitions. Its records in flight may be waiting
+   * for a partition that no longer exists.
+   */
   private Optional<String> shrunkTopic() {
     return stall.topics().keySet().stream()
         .filter(topic -> inFlight(topic).hasLostPartitions())
@@ -91,7 +101,9 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
   }
 
   /**
-   * Whether a successor could hold the topic's events. That requires a record in flight that the task itself has addressed to this topic. If there is no such record, an SMT may have redirected a record to the topic. The successor could then not tell which events to hold.
+   * Whether a successor could hold the topic's events. That requires a record in flight that the
+   * task itself has addressed to this topic. If there is no such record, an SMT may have redirected
+   * a record to the topic. The successor could then not tell which events to hold.
    */
   private boolean canHold(String topic) {
     return policy.canHold(topic) && stall.topics().containsKey(topic);
@@ -102,7 +114,10 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
   }
 
   /**
-   * Returns the topics that have records in flight, meet the condition, and could be held by a successor. The result is empty if the producer is transactional, because a successor could then not even start. Kafka would first have to write the end of the open transaction to the unavailable partition that has caused the stall.
+   * Returns the topics that have records in flight, meet the condition, and could be held by a
+   * successor. The result is empty if the producer is transactional, because a successor could then
+   * not even start. Kafka would first have to write the end of the open transaction to the
+   * unavailable partition that has caused the stall.
    */
   private List<String> holdableTopics(Predicate<TopicInFlight> condition) {
     return stall.producer().isTransactional()
@@ -124,14 +139,19 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
             .formatted(topics.get(0)));
   }
 
-  /** Returns the number of in-sync replicas that a recent stall has shown to be too low for the topic. Returns 0 if no recent stall has shown that. */
+  /**
+   * Returns the number of in-sync replicas that a recent stall has shown to be too low for the
+   * topic. Returns 0 if no recent stall has shown that.
+   */
   private int provenTooFew(String topic) {
     Note note = history.topics().get(topic);
     return note != null && note.provesTooFew(nowMillis) ? note.fewestInSync() : 0;
   }
 
   /**
-   * Adds a note about a topic's fault to the history. If the topic's last fault is {@code MISPREDICTED}, the new note keeps that fault. It means that a task has wrongly predicted to which of the topic's partitions a record goes.
+   * Adds a note about a topic's fault to the history. If the topic's last fault is {@code
+   * MISPREDICTED}, the new note keeps that fault. It means that a task has wrongly predicted to
+   * which of the topic's partitions a record goes.
    */
   private History noting(History before, String topic, Fault fault, int fewestInSync) {
     Note last = history.topics().get(topic);
@@ -155,8 +175,9 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
   }
 
   /**
-   * Restarts the task for a missing topic. If the topic has existed before, the successor simply sends again. The restart lets Connect recreate the topic, because Connect creates a topic only once per task. If the topic has never been seen to exist, the
-   * successor holds its events.
+   * Restarts the task for a missing topic. If the topic has existed before, the successor simply
+   * sends again. The restart lets Connect recreate the topic, because Connect creates a topic only
+   * once per task. If the topic has never been seen to exist, the successor holds its events.
    */
   private Verdict whileMissing(String topic) {
     String stalled =
@@ -205,14 +226,18 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
       return splits > 0 && !mayRefuseBatch().isEmpty();
     }
     // Without the producer's metrics, the task cannot see whether the producer keeps splitting
-    // batches. The only way to rule that out is to try a smaller window, that is, to allow fewer bytes in flight to the topic.
+    // batches. The only way to rule that out is to try a smaller window, that is, to allow fewer
+    // bytes in flight to the topic.
     return mayRefuseBatch().contains(topic)
         && stall.awaitedTopic() == null
         && !isRepeat()
         && canShrinkWindow(topic);
   }
 
-  /** Returns the topics with records in flight that may refuse a batch as too large. The producer splits such a batch and sends it again. */
+  /**
+   * Returns the topics with records in flight that may refuse a batch as too large. The producer
+   * splits such a batch and sends it again.
+   */
   private List<String> mayRefuseBatch() {
     return stall.topics().keySet().stream()
         .filter(topic -> !topic.equals(policy.heartbeatTopic()))
@@ -221,7 +246,10 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
         .toList();
   }
 
-  /** Whether a topic with records in flight may have been deleted. Connect recreates a deleted topic only after the task has restarted. */
+  /**
+   * Whether a topic with records in flight may have been deleted. Connect recreates a deleted topic
+   * only after the task has restarted.
+   */
   private boolean mayBeMissing() {
     return stall.awaitedTopic() != null
         || !stall.producer().lendsLogin()
@@ -261,10 +289,14 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
   }
 
   /**
-   * Restarts the task with smaller windows, which limit the producer's batches. When Kafka refuses a batch as too large, the producer splits it. Before Kafka 4.2, the split yields a batch of the same size, so the producer repeats the split forever. <p>The affected topic is hard to identify: the producer's metrics do not name it,
-   * and under exactly-once, healthy topics have records in flight too. Every topic that may refuse
-   * a batch is therefore a candidate. The window shrinks for the candidate with the most bytes in
-   * flight, and for every candidate that has more than {@link #FIRST_WINDOW} bytes in flight.
+   * Restarts the task with smaller windows, which limit the producer's batches. When Kafka refuses
+   * a batch as too large, the producer splits it. Before Kafka 4.2, the split yields a batch of the
+   * same size, so the producer repeats the split forever.
+   *
+   * <p>The affected topic is hard to identify: the producer's metrics do not name it, and under
+   * exactly-once, healthy topics have records in flight too. Every topic that may refuse a batch is
+   * therefore a candidate. The window shrinks for the candidate with the most bytes in flight, and
+   * for every candidate that has more than {@link #FIRST_WINDOW} bytes in flight.
    */
   private Verdict restartWithSmallerBatches() {
     Map<String, Long> sent = new TreeMap<>();

@@ -6,9 +6,12 @@ import java.util.TreeMap;
 
 /**
  * The <i>suspects</i>: the events at which earlier tasks have failed in an SMT, a converter or the
- * producer. Each such failure restarts the task. If a second event of the same topic fails, all events of that topic become suspects. A topic with many failing events therefore does not cause one restart per event.
+ * producer. Each such failure restarts the task. If a second event of the same topic fails, all
+ * events of that topic become suspects. A topic with many failing events therefore does not cause
+ * one restart per event.
  *
- * @param byTopic maps the hash of a topic's name to the hashed ID of that topic's suspect. The value is {@code all} if all events of the topic are suspects
+ * @param byTopic maps the hash of a topic's name to the hashed ID of that topic's suspect. The
+ *     value is {@code all} if all events of the topic are suspects
  */
 public record Suspects(Map<String, String> byTopic) {
 
@@ -58,7 +61,9 @@ public record Suspects(Map<String, String> byTopic) {
 
   /**
    * Makes this event the only suspect of its topic, and clears every topic that is suspected as a
-   * whole. The next task then tries the other events of those topics. This is necessary because a suspect waits for another event to go first. If all events stayed suspects, none could go first.
+   * whole. The next task then tries the other events of those topics. This is necessary because a
+   * suspect waits for another event to go first. If all events stayed suspects, none could go
+   * first.
    */
   Suspects narrowedTo(Event event) {
     Map<String, String> single = new TreeMap<>(byTopic);

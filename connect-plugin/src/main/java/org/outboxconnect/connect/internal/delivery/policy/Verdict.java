@@ -21,7 +21,10 @@ public record Verdict(Action action, @Nullable Restart restart, String explanati
      * fault.
      */
     RETRY,
-    /** The failure counts as one of the event's limited attempts. The event is sent again, or parked if it has no attempt left. */
+    /**
+     * The failure counts as one of the event's limited attempts. The event is sent again, or parked
+     * if it has no attempt left.
+     */
     RETRY_AND_COUNT,
     /** The task holds all events of this event's topic, including this event. */
     HOLD_TOPIC,

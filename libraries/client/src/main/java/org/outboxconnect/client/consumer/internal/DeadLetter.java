@@ -13,7 +13,8 @@ public record DeadLetter(
     Received record, DeadLetterReason reason, @Nullable String error, int attempts) {
 
   /**
-   * Creates the dead letter of a record for which the handler was never called. Either the record is unreadable, or it must wait because an earlier record with the same key is a dead letter.
+   * Creates the dead letter of a record for which the handler was never called. Either the record
+   * is unreadable, or it must wait because an earlier record with the same key is a dead letter.
    */
   public static DeadLetter untried(Received record) {
     return record instanceof Received.Unreadable unreadable

@@ -30,7 +30,10 @@ public final class Failures {
         + SqlStates.of(failure).map(" (SQLSTATE %s)"::formatted).orElse("");
   }
 
-  /** Returns the message of the first {@link UnreadablePayloadException} among the failure's causes. The result is empty if there is no such cause. */
+  /**
+   * Returns the message of the first {@link UnreadablePayloadException} among the failure's causes.
+   * The result is empty if there is no such cause.
+   */
   public static Optional<String> unreadable(Throwable failure) {
     return Causes.of(failure, UnreadablePayloadException.class)
         .findFirst()
@@ -47,7 +50,8 @@ public final class Failures {
                     || cause instanceof NoRouteToHostException
                     || cause instanceof UnknownHostException
                     || cause instanceof UnresolvedAddressException
-                    // Match by name, because several HTTP clients, including the JDK's and Apache's, each have their own exception class with this suffix.
+                    // Match by name, because several HTTP clients, including the JDK's and
+                    // Apache's, each have their own exception class with this suffix.
                     || cause.getClass().getName().endsWith("ConnectTimeoutException")
                     || (cause instanceof SocketTimeoutException
                         && "connect timed out".equalsIgnoreCase(cause.getMessage())));

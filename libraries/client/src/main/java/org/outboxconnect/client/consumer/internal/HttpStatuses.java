@@ -10,7 +10,10 @@ final class HttpStatuses {
   /** Too Many Requests, Bad Gateway, Service Unavailable and Gateway Timeout. */
   private static final Set<Object> UNAVAILABLE = Set.of(429, 502, 503, 504);
 
-  /** Maps the name of an HTTP client's exception class to the getters that lead to the status code. The getters are separated by spaces, and each is called on the result of the previous getter. */
+  /**
+   * Maps the name of an HTTP client's exception class to the getters that lead to the status code.
+   * The getters are separated by spaces, and each is called on the result of the previous getter.
+   */
   private static final Map<String, String> GETTERS =
       Map.ofEntries(
           Map.entry(
@@ -33,7 +36,10 @@ final class HttpStatuses {
 
   private HttpStatuses() {}
 
-  /** Whether this exception carries one of the statuses in {@link #UNAVAILABLE}. Those statuses indicate a problem of the server, not of the request. */
+  /**
+   * Whether this exception carries one of the statuses in {@link #UNAVAILABLE}. Those statuses
+   * indicate a problem of the server, not of the request.
+   */
   static boolean isUnavailable(Throwable failure) {
     for (Class<?> type = failure.getClass(); type != null; type = type.getSuperclass()) {
       String getters = GETTERS.get(type.getName());

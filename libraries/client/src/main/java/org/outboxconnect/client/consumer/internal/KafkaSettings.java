@@ -16,7 +16,8 @@ import org.apache.kafka.clients.producer.ProducerConfig;
 public final class KafkaSettings {
 
   private static final int DEFAULT_MAX_POLL_INTERVAL_MS = 300_000;
-  // The dead-letter producer's max.request.size. It is deliberately high, so that the brokers' limit decides how large a dead letter may be.
+  // The dead-letter producer's max.request.size. It is deliberately high, so that the brokers'
+  // limit decides how large a dead letter may be.
   private static final int MAX_REQUEST_BYTES = 32 << 20;
   private static final Duration MAX_GRACE_PERIOD = Duration.ofSeconds(30);
 
@@ -31,7 +32,10 @@ public final class KafkaSettings {
           ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG,
           ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG);
 
-  /** Keys that are not copied to the dead-letter producer. Producers have these keys too, but the application's values are meant for the consumer. */
+  /**
+   * Keys that are not copied to the dead-letter producer. Producers have these keys too, but the
+   * application's values are meant for the consumer.
+   */
   private static final Set<String> CONSUMER_ONLY =
       Set.of(ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG, ConsumerConfig.CLIENT_ID_CONFIG);
 
@@ -76,7 +80,10 @@ public final class KafkaSettings {
     return text(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, "");
   }
 
-  /** Returns the settings for an admin client. The keys that only a consumer knows are removed, because the admin client would log a warning for each of them. */
+  /**
+   * Returns the settings for an admin client. The keys that only a consumer knows are removed,
+   * because the admin client would log a warning for each of them.
+   */
   public static Map<String, Object> admin(Map<String, ?> settings) {
     Map<String, Object> admin = new HashMap<>(settings);
     admin
@@ -91,12 +98,14 @@ public final class KafkaSettings {
   /** Returns the settings of the consumer that joins the group. */
   public Map<String, Object> consumer() {
     Map<String, Object> consumer = new HashMap<>();
-    // Start at the earliest record by default, so that a group that is new, or whose offsets have expired, does not skip records.
+    // Start at the earliest record by default, so that a group that is new, or whose offsets have
+    // expired, does not skip records.
     consumer.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
     // A relay may write in Kafka transactions, and the records of an aborted transaction must not
     // be applied.
     consumer.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
-    // Do not let the broker create a missing topic. The topic would get the broker's default partition count, and raising that count later would move keys to other partitions.
+    // Do not let the broker create a missing topic. The topic would get the broker's default
+    // partition count, and raising that count later would move keys to other partitions.
     consumer.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
     consumer.putAll(given);
     consumer.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);

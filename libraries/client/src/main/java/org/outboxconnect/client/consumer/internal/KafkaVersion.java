@@ -3,7 +3,9 @@ package org.outboxconnect.client.consumer.internal;
 import org.apache.kafka.clients.consumer.GroupProtocol;
 
 /**
- * Checks the version of kafka-clients. It tests for the class {@code GroupProtocol}, which older versions lack. Parsing the version string would be unreliable, because vendors change that string in their builds.
+ * Checks the version of kafka-clients. It tests for the class {@code GroupProtocol}, which older
+ * versions lack. Parsing the version string would be unreliable, because vendors change that string
+ * in their builds.
  */
 public final class KafkaVersion {
 

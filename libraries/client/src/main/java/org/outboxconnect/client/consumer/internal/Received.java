@@ -33,7 +33,11 @@ public sealed interface Received {
   }
 
   /**
-   * Returns a second ID with which to look up the record in {@code inbox_parked}, the table that lists the dead letters. The record's row can have this ID if the record was dead-lettered with other consumer settings, or by an earlier release of this library. The result is usually the ID that the record has with the default settings. A null result matches a row without an ID. Earlier releases wrote such rows for records whose key or value is not text.
+   * Returns a second ID with which to look up the record in {@code inbox_parked}, the table that
+   * lists the dead letters. The record's row can have this ID if the record was dead-lettered with
+   * other consumer settings, or by an earlier release of this library. The result is usually the ID
+   * that the record has with the default settings. A null result matches a row without an ID.
+   * Earlier releases wrote such rows for records whose key or value is not text.
    */
   default @Nullable UUID formerMessageId() {
     return null;
@@ -42,8 +46,13 @@ public sealed interface Received {
   /**
    * A record that a handler can process.
    *
-   * @param inboxId the ID that the inbox records. This is normally the ID by which the consumer identifies the message. The exception is a replay, in which an operator has past events published again. If the replay is addressed to this consumer, the record gets a derived ID, so that the event is applied once more
-   * @param truncatedId the inbox ID that releases up to 0.7.0 gave the record, if its ID header looks like a UUID whose groups of digits have unusual lengths. Those releases dropped the digits that did not fit. Null for all other records
+   * @param inboxId the ID that the inbox records. This is normally the ID by which the consumer
+   *     identifies the message. The exception is a replay, in which an operator has past events
+   *     published again. If the replay is addressed to this consumer, the record gets a derived ID,
+   *     so that the event is applied once more
+   * @param truncatedId the inbox ID that releases up to 0.7.0 gave the record, if its ID header
+   *     looks like a UUID whose groups of digits have unusual lengths. Those releases dropped the
+   *     digits that did not fit. Null for all other records
    */
   record WithMessage(
       ConsumerRecord<byte[], byte[]> raw,
@@ -64,7 +73,10 @@ public sealed interface Received {
     }
   }
 
-  /** A record that could not be decoded, and is dead-lettered without a call of the handler. The text {@code problem} gives the reason, and quotes none of the record's content. */
+  /**
+   * A record that could not be decoded, and is dead-lettered without a call of the handler. The
+   * text {@code problem} gives the reason, and quotes none of the record's content.
+   */
   record Unreadable(
       ConsumerRecord<byte[], byte[]> raw,
       RecordPosition position,

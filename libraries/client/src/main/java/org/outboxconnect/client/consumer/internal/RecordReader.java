@@ -37,7 +37,10 @@ public final class RecordReader {
           "if a producer such as Kafka Streams copies headers, set idFunction(…), or in Spring Boot declare an IdFunction bean");
 
   /**
-   * Creates a reader. {@code idSources} maps a topic to a source name, which names the table that issues the topic's IDs. If a record's ID is not a UUID, the reader derives a UUID from that ID and the source name. The reader uses {@code inbox} to derive a new ID for a replay. A replay is a past event that was published again so that this consumer applies it once more.
+   * Creates a reader. {@code idSources} maps a topic to a source name, which names the table that
+   * issues the topic's IDs. If a record's ID is not a UUID, the reader derives a UUID from that ID
+   * and the source name. The reader uses {@code inbox} to derive a new ID for a replay. A replay is
+   * a past event that was published again so that this consumer applies it once more.
    */
   public RecordReader(
       Map<String, String> idSources, IdentifyBy identifyBy, IdFunction idFunction, Inbox inbox) {
@@ -88,7 +91,10 @@ public final class RecordReader {
   }
 
   /**
-   * Returns the ID that releases up to 0.7.0 gave the record, if its ID header looks like a UUID whose groups of digits have unusual lengths. Those releases dropped the digits that did not fit, so an inbox can contain the record under that other ID. Returns null for all other records. See {@link RecordIds#truncatedUuid}.
+   * Returns the ID that releases up to 0.7.0 gave the record, if its ID header looks like a UUID
+   * whose groups of digits have unusual lengths. Those releases dropped the digits that did not
+   * fit, so an inbox can contain the record under that other ID. Returns null for all other
+   * records. See {@link RecordIds#truncatedUuid}.
    */
   private @Nullable UUID truncatedIdentity(
       ConsumerRecord<byte[], byte[]> raw, @Nullable UUID eventId, @Nullable String chosen) {
@@ -103,7 +109,8 @@ public final class RecordReader {
     try {
       formerlyChosen = idFunction.idOf(messageOf(raw, truncated));
     } catch (RuntimeException e) {
-      // An earlier release would have called the ID function with the same truncated ID, and would have got this exception too. So that release cannot have applied the record.
+      // An earlier release would have called the ID function with the same truncated ID, and would
+      // have got this exception too. So that release cannot have applied the record.
       return null;
     }
     return formerlyChosen == null || formerlyChosen.equals(chosen)
@@ -157,9 +164,11 @@ public final class RecordReader {
   }
 
   /**
-   * Chooses which of the headers {@code id} and {@code eventId} holds the event's ID. If their values differ, the order of the two headers shows who wrote {@code id}. A relay puts the event's ID into {@code id}, and adds that header after {@code eventId}. In a record
-   * from {@code OutboxProducer}, an {@code id} header belongs to the application, and comes before
-   * {@code eventId}.
+   * Chooses which of the headers {@code id} and {@code eventId} holds the event's ID. If their
+   * values differ, the order of the two headers shows who wrote {@code id}. A relay puts the
+   * event's ID into {@code id}, and adds that header after {@code eventId}. In a record from {@code
+   * OutboxProducer}, an {@code id} header belongs to the application, and comes before {@code
+   * eventId}.
    */
   private static @Nullable Header idHeader(Headers headers) {
     Header id = headers.lastHeader(HeaderNames.ID);

@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
  *     crashed during it
  */
 public record RetryState(int attempts, @Nullable String lastError) {
-  /** The state of a record that has no row in {@code inbox_attempt}, so no attempt has been counted. */
+  /**
+   * The state of a record that has no row in {@code inbox_attempt}, so no attempt has been counted.
+   */
   public static final RetryState UNTRIED = new RetryState(0, null);
 }

@@ -18,8 +18,10 @@ import org.outboxconnect.contract.internal.Backoff;
 /**
  * The validated settings of a consumer.
  *
- * @param sizesTransactions whether the records of a poll are divided into transactions that each take about 100 ms
- * @param parallelKeys the maximum number of record keys whose records are handled at the same time; 0 if one thread handles all records in order
+ * @param sizesTransactions whether the records of a poll are divided into transactions that each
+ *     take about 100 ms
+ * @param parallelKeys the maximum number of record keys whose records are handled at the same time;
+ *     0 if one thread handles all records in order
  */
 public record Settings(
     String name,

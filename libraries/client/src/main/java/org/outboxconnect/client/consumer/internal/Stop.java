@@ -22,12 +22,18 @@ public final class Stop {
     return requested.getCount() == 0;
   }
 
-  /** Clears the stop request. This must not be called while a thread sleeps in {@link #pause} or {@link #await}. */
+  /**
+   * Clears the stop request. This must not be called while a thread sleeps in {@link #pause} or
+   * {@link #await}.
+   */
   public void reset() {
     requested = new CountDownLatch(1);
   }
 
-  /** Sleeps for the duration. Throws {@link Stopped} if a stop is requested or the thread is interrupted. After an interrupt, the thread's interrupt flag stays set. */
+  /**
+   * Sleeps for the duration. Throws {@link Stopped} if a stop is requested or the thread is
+   * interrupted. After an interrupt, the thread's interrupt flag stays set.
+   */
   public void pause(Duration duration) {
     if (await(duration)) {
       throw new Stopped();

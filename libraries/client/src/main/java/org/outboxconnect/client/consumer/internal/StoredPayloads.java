@@ -16,11 +16,15 @@ import org.outboxconnect.contract.internal.Hex;
  * Fetches payloads that the writer has put in a {@link PayloadStore}, such as S3. The record of
  * such an event contains only a reference, which this class replaces with the payload.
  *
- * @param maxBytes the maximum size of one payload. It also limits the total size of the payloads that one transaction fetches
+ * @param maxBytes the maximum size of one payload. It also limits the total size of the payloads
+ *     that one transaction fetches
  */
 public record StoredPayloads(@Nullable PayloadStore store, int maxBytes) {
 
-  /** The instance for a consumer that has no payload store. Such a consumer dead-letters every record that contains a reference. */
+  /**
+   * The instance for a consumer that has no payload store. Such a consumer dead-letters every
+   * record that contains a reference.
+   */
   public static final StoredPayloads NONE =
       new StoredPayloads(null, PayloadReference.DEFAULT_MAX_BYTES);
 
@@ -35,7 +39,10 @@ public record StoredPayloads(@Nullable PayloadStore store, int maxBytes) {
     }
   }
 
-  /** Whether the stored payloads of these records total at most {@code maxBytes}, so that they may be in memory at the same time. */
+  /**
+   * Whether the stored payloads of these records total at most {@code maxBytes}, so that they may
+   * be in memory at the same time.
+   */
   public boolean fitTogether(List<Received> records) {
     long left = maxBytes;
     for (Received record : records) {
@@ -50,7 +57,8 @@ public record StoredPayloads(@Nullable PayloadStore store, int maxBytes) {
   }
 
   /**
-   * Returns the record with its reference replaced by the fetched payload. A record without a reference is returned unchanged.
+   * Returns the record with its reference replaced by the fetched payload. A record without a
+   * reference is returned unchanged.
    *
    * @throws UnreadablePayloadException if the payload cannot be read and a retry would not help
    * @throws Outage if the payload store failed in any other way
@@ -116,9 +124,9 @@ public record StoredPayloads(@Nullable PayloadStore store, int maxBytes) {
     private static final long serialVersionUID = 1L;
 
     /**
-     * The exception that the payload store threw. It is kept in this field instead of being set as the exception's cause,
-     * so that an SQL error of the payload store is not mistaken for an error of the inbox's
-     * database.
+     * The exception that the payload store threw. It is kept in this field instead of being set as
+     * the exception's cause, so that an SQL error of the payload store is not mistaken for an error
+     * of the inbox's database.
      */
     private final Exception failure;
 

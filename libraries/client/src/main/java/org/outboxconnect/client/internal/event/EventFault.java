@@ -1,7 +1,9 @@
 package org.outboxconnect.client.internal.event;
 
 /**
- * The reason why an event is rejected. This exception does not say which event is at fault. The checks that throw it see only one event, and do not know that event's index in the list that is being written.
+ * The reason why an event is rejected. This exception does not say which event is at fault. The
+ * checks that throw it see only one event, and do not know that event's index in the list that is
+ * being written.
  */
 public final class EventFault extends Exception {
 

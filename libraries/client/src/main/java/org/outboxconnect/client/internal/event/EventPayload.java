@@ -21,7 +21,10 @@ public sealed interface EventPayload {
   /** The payload as it was given, null for a tombstone. The caller must not change it. */
   byte @Nullable [] bytes();
 
-  /** Creates a payload at the moment its event is built, when the event's topic and headers are known. */
+  /**
+   * Creates a payload at the moment its event is built, when the event's topic and headers are
+   * known.
+   */
   @FunctionalInterface
   interface Source {
     /** Creates the payload for this topic, and may change the headers. */
@@ -60,7 +63,8 @@ public sealed interface EventPayload {
   /**
    * A binary payload, whose bytes are published unchanged.
    *
-   * @param topic the topic name that was passed to the serializer that produced the bytes; null if the caller gave the bytes directly
+   * @param topic the topic name that was passed to the serializer that produced the bytes; null if
+   *     the caller gave the bytes directly
    */
   @SuppressWarnings(
       "ArrayRecordComponent") // An array component is safe here, because instances are never

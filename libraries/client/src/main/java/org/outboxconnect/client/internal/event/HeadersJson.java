@@ -35,7 +35,10 @@ public record HeadersJson(String json, int members) {
     return new HeadersJson(head + (members == 0 ? "" : ",") + member + "}", members + 1);
   }
 
-  /** Returns the size in bytes of this object when PostgreSQL prints it as jsonb text. That output has a space after each colon and comma. */
+  /**
+   * Returns the size in bytes of this object when PostgreSQL prints it as jsonb text. That output
+   * has a space after each colon and comma.
+   */
   public int renderedBytes() {
     return Text.utf8Length(json) + Math.max(0, 2 * members - 1);
   }

@@ -5,7 +5,10 @@ import org.outboxconnect.contract.internal.Limits;
 import org.outboxconnect.contract.internal.TopicNaming;
 import org.outboxconnect.contract.internal.Topics;
 
-/** Derives a topic name from an aggregate type, with the same pattern as the relay. This class also produces the writer's error messages for an invalid pattern or aggregate type. */
+/**
+ * Derives a topic name from an aggregate type, with the same pattern as the relay. This class also
+ * produces the writer's error messages for an invalid pattern or aggregate type.
+ */
 public final class TopicPattern {
 
   /** The pattern that applies unless the writer is given another one. */
@@ -17,7 +20,10 @@ public final class TopicPattern {
   private final TopicNaming naming;
   private final int maxTypeLength;
 
-  /** Parses a pattern, which has the same syntax as the topic pattern in the connector's configuration. */
+  /**
+   * Parses a pattern, which has the same syntax as the topic pattern in the connector's
+   * configuration.
+   */
   public TopicPattern(String text) {
     this.naming = new TopicNaming(text);
     this.text = text;

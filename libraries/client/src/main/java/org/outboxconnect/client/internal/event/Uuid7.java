@@ -8,7 +8,9 @@ import java.util.function.LongUnaryOperator;
 
 /**
  * Generates UUIDs of version 7 (RFC 9562): 48 bits of Unix milliseconds, a counter of 12 bits and
- * 62 random bits. Each UUID is greater than every UUID that the same instance has generated before, on any thread. If the clock stands still or steps back, the counter keeps increasing. When the counter overflows, it increments the milliseconds.
+ * 62 random bits. Each UUID is greater than every UUID that the same instance has generated before,
+ * on any thread. If the clock stands still or steps back, the counter keeps increasing. When the
+ * counter overflows, it increments the milliseconds.
  */
 public final class Uuid7 {
 

@@ -3,7 +3,8 @@ package org.outboxconnect.client.internal.jdbc;
 import java.util.List;
 
 /**
- * Describes a database call that this library makes, so that an error message can explain why the call failed.
+ * Describes a database call that this library makes, so that an error message can explain why the
+ * call failed.
  *
  * @param what what the call does, as in "append 3 events"
  * @param uses the function or table that the call uses, quoted as in SQL

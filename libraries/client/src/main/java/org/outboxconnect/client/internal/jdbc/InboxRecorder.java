@@ -9,7 +9,10 @@ import org.outboxconnect.client.InboxOutcome;
 /** Writes the inbox rows of one consumer. Thread-safe. */
 public interface InboxRecorder {
 
-  /** Inserts the IDs that are new, and returns an outcome for each ID, in the order of the IDs. The argument {@code what} describes the messages for use in an error message. */
+  /**
+   * Inserts the IDs that are new, and returns an outcome for each ID, in the order of the IDs. The
+   * argument {@code what} describes the messages for use in an error message.
+   */
   List<InboxOutcome> insertAll(Connection connection, List<UUID> ids, String what)
       throws SQLException;
 

@@ -1,10 +1,13 @@
 package org.outboxconnect.client.internal.jdbc;
 
 /**
- * The SQL statements that write events in the one-table setup. That setup installs no SQL functions, so the statements themselves must check each write.
+ * The SQL statements that write events in the one-table setup. That setup installs no SQL
+ * functions, so the statements themselves must check each write.
  *
  * <p>Plain SQL cannot raise an error, and a {@code DO} block takes no parameters. A statement
- * therefore refuses a write by casting a message to {@code boolean}. The cast fails and aborts the transaction, and the server's error quotes the message. An application that gets the statements from {@code OutboxWriter.commands} and runs them itself sees only that error.
+ * therefore refuses a write by casting a message to {@code boolean}. The cast fails and aborts the
+ * transaction, and the server's error quotes the message. An application that gets the statements
+ * from {@code OutboxWriter.commands} and runs them itself sees only that error.
  */
 public final class OneTableSql {
 
@@ -28,7 +31,9 @@ public final class OneTableSql {
   private static final String ONE_ROW = "?::uuid, ?::text, ?::text, ?::text, ?::jsonb, ?::jsonb";
 
   /**
-   * Expands six array parameters into rows. Each parameter is first cast to text[], because a caller may run these statements with the Vert.x PostgreSQL client. That client accepts an array of strings only for a parameter of type text[].
+   * Expands six array parameters into rows. Each parameter is first cast to text[], because a
+   * caller may run these statements with the Vert.x PostgreSQL client. That client accepts an array
+   * of strings only for a parameter of type text[].
    */
   private static final String MANY_ROWS =
       "pg_catalog.unnest(?::text[]::uuid[]), pg_catalog.unnest(?::text[]), pg_catalog.unnest(?::text[]),"
@@ -41,7 +46,12 @@ public final class OneTableSql {
    * taken over (adopted) is accepted, because adoption adds no column.
    *
    * <p>The catalog is read only if the table has a column {@code position}, as a full
-   * installation's table does. The lateral subquery detects the column by selecting the name {@code position} from a NULL row of the table's type. If the table has the column, the result is NULL. If the table lacks the column, the name refers to the constant 0 of the outer query instead, and the planner removes the whole condition. The writer could check the table once and remember the result, but would then miss a later change of the table or the search path. A check inside the statement notices such a change, because PostgreSQL then plans the statement again.
+   * installation's table does. The lateral subquery detects the column by selecting the name {@code
+   * position} from a NULL row of the table's type. If the table has the column, the result is NULL.
+   * If the table lacks the column, the name refers to the constant 0 of the outer query instead,
+   * and the planner removes the whole condition. The writer could check the table once and remember
+   * the result, but would then miss a later change of the table or the search path. A check inside
+   * the statement notices such a change, because PostgreSQL then plans the statement again.
    */
   private static final String UNLESS_FULL_INSTALLATION =
       """
@@ -57,7 +67,8 @@ public final class OneTableSql {
         ELSE true END""";
 
   /**
-   * A template that wraps an INSERT or DELETE. The resulting statement fails unless it has changed one row for each ID in its last parameter.
+   * A template that wraps an INSERT or DELETE. The resulting statement fails unless it has changed
+   * one row for each ID in its last parameter.
    */
   private static final String COUNTED =
       """
@@ -68,7 +79,8 @@ public final class OneTableSql {
   /**
    * The two statements of a write.
    *
-   * @param insert inserts the events. Its parameters are the values of the columns id, aggregate_type, aggregate_id, event_type, payload and headers
+   * @param insert inserts the events. Its parameters are the values of the columns id,
+   *     aggregate_type, aggregate_id, event_type, payload and headers
    * @param delete deletes the inserted rows. Its parameter is the value of the column {@code id}
    */
   public record Statements(String insert, String delete) {}
@@ -76,7 +88,8 @@ public final class OneTableSql {
   private OneTableSql() {}
 
   /**
-   * Returns the statements for one event, with a string for each parameter. They cost the server less than the statements of {@link #forLists}.
+   * Returns the statements for one event, with a string for each parameter. They cost the server
+   * less than the statements of {@link #forLists}.
    */
   public static Statements forOneEvent(TableName table) {
     return new Statements(

@@ -9,8 +9,9 @@ import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 
 /**
- * Reads information that PostgreSQL's driver, pgjdbc, offers only through its own API and not through JDBC. If the driver is missing, or was loaded by a
- * class loader that this module does not see, every answer is unknown or empty.
+ * Reads information that PostgreSQL's driver, pgjdbc, offers only through its own API and not
+ * through JDBC. If the driver is missing, or was loaded by a class loader that this module does not
+ * see, every answer is unknown or empty.
  */
 public final class Pgjdbc {
 
@@ -36,7 +37,10 @@ public final class Pgjdbc {
     }
   }
 
-  /** Whether the connection comes from pgjdbc. This also works if one of the common connection pools has wrapped the connection. */
+  /**
+   * Whether the connection comes from pgjdbc. This also works if one of the common connection pools
+   * has wrapped the connection.
+   */
   public static boolean drives(Connection connection) {
     return statusOf(connection) != TransactionStatus.UNKNOWN;
   }

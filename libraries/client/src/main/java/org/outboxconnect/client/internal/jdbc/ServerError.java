@@ -39,7 +39,9 @@ public record ServerError(
   }
 
   /**
-   * Whether row-level security caused the error. This method tests the name of the PostgreSQL source routine that reported the error. Testing the message would be unreliable, because the server translates its messages. It does not translate routine names.
+   * Whether row-level security caused the error. This method tests the name of the PostgreSQL
+   * source routine that reported the error. Testing the message would be unreliable, because the
+   * server translates its messages. It does not translate routine names.
    */
   public boolean isFromPolicy() {
     return "ExecWithCheckOptions".equals(routine) || "check_enable_rls".equals(routine);

@@ -20,7 +20,8 @@ public record TableName(String schema, String table) {
   // its functions, so that names such as outbox_write and outbox_append remain distinct.
   private static final int MAX_IDENTIFIER_BYTES = 63;
   private static final int MAX_TABLE_BYTES = MAX_IDENTIFIER_BYTES - "_append".length();
-  // Matches one part of a qualified name, followed by a dot or by the end of the text. The part is either plain or in double quotes. Inside the quotes, "" stands for one quote character.
+  // Matches one part of a qualified name, followed by a dot or by the end of the text. The part is
+  // either plain or in double quotes. Inside the quotes, "" stands for one quote character.
   private static final Pattern PART =
       Pattern.compile("\\G(?:\"(?<quoted>(?:[^\"]|\"\")*)\"|(?<plain>[^\".]*))(?<after>\\.|$)");
 
@@ -78,7 +79,8 @@ public record TableName(String schema, String table) {
   }
 
   /**
-   * Returns the name without quotes, for a database other than PostgreSQL. On those databases, only names that need no quoting are supported.
+   * Returns the name without quotes, for a database other than PostgreSQL. On those databases, only
+   * names that need no quoting are supported.
    */
   public String unquoted() {
     return schema.isEmpty() ? table : schema + "." + table;
@@ -89,7 +91,10 @@ public record TableName(String schema, String table) {
     return function("");
   }
 
-  /** Returns the table's quoted name as an SQL string literal. The literal uses the E'...' syntax, so its meaning does not depend on the setting standard_conforming_strings. */
+  /**
+   * Returns the table's quoted name as an SQL string literal. The literal uses the E'...' syntax,
+   * so its meaning does not depend on the setting standard_conforming_strings.
+   */
   String literal() {
     return "E'" + quoted().replace("\\", "\\\\").replace("'", "''") + "'";
   }

@@ -16,7 +16,10 @@ import org.outboxconnect.client.PayloadSerializer;
 /** Serializes payloads with Jackson 2. Loading this class needs jackson-databind 2. */
 public final class Jackson2 {
 
-  /** The default serializer. It writes times in ISO 8601 format. It writes NaN without quotes, which is not valid JSON, so that the outbox writer rejects the payload. */
+  /**
+   * The default serializer. It writes times in ISO 8601 format. It writes NaN without quotes, which
+   * is not valid JSON, so that the outbox writer rejects the payload.
+   */
   public static final PayloadSerializer DEFAULT = with(mapper());
 
   private Jackson2() {}

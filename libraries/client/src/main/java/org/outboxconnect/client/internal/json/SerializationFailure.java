@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  */
 public record SerializationFailure(String field, @Nullable String unsupportedType) {
 
-  /** Extracts the details from a serializer's exception. If the exception does not come from Jackson, the result has no details. */
+  /**
+   * Extracts the details from a serializer's exception. If the exception does not come from
+   * Jackson, the result has no details.
+   */
   public static SerializationFailure of(Throwable failure) {
     for (Class<?> type = failure.getClass(); type != null; type = type.getSuperclass()) {
       if (type.getName().equals("com.fasterxml.jackson.databind.JsonMappingException")) {

@@ -23,7 +23,10 @@ public final class Trees {
     }
   }
 
-  /** If the payload is a {@code JsonNode}, returns the default serializer of the Jackson version to which that node belongs. Returns null for any other payload. */
+  /**
+   * If the payload is a {@code JsonNode}, returns the default serializer of the Jackson version to
+   * which that node belongs. Returns null for any other payload.
+   */
   public static @Nullable PayloadSerializer serializerOf(Object payload) {
     if (JACKSON_2 != null && JACKSON_2.isInstance(payload)) {
       return Jackson2.DEFAULT;

@@ -12,7 +12,8 @@ final class JsonbNumber {
   // The most digits that PostgreSQL's type numeric allows before and after the decimal point.
   private static final int MAX_INTEGER_DIGITS = 131_072;
   private static final int MAX_FRACTION_DIGITS = 16_383;
-  // The largest exponent that PostgreSQL accepts, even if the number is zero. In newer versions of PostgreSQL, the limit is higher by 1.
+  // The largest exponent that PostgreSQL accepts, even if the number is zero. In newer versions of
+  // PostgreSQL, the limit is higher by 1.
   private static final long MAX_EXPONENT = Integer.MAX_VALUE / 2 - 1;
 
   private JsonbNumber() {}

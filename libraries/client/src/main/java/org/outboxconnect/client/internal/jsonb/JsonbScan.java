@@ -1,9 +1,10 @@
 package org.outboxconnect.client.internal.jsonb;
 
 /**
- * Validates a JSON payload, and computes its size in PostgreSQL's jsonb text output. This class is the fast path for ordinary payloads: it reads the text once, and allocates no memory while reading.
- * Anything unusual is left to {@link JsonbText}, which reports the error or accepts the text. That
- * class is also the reference implementation: a test compares the two.
+ * Validates a JSON payload, and computes its size in PostgreSQL's jsonb text output. This class is
+ * the fast path for ordinary payloads: it reads the text once, and allocates no memory while
+ * reading. Anything unusual is left to {@link JsonbText}, which reports the error or accepts the
+ * text. That class is also the reference implementation: a test compares the two.
  *
  * <p>This class exists because every event is checked, and Jackson's parser takes longer than the
  * driver needs to send the payload.
@@ -121,7 +122,8 @@ final class JsonbScan {
   }
 
   /**
-   * Reads a number, and returns false if it has an exponent. Only a number without an exponent is printed by jsonb as it was written.
+   * Reads a number, and returns false if it has an exponent. Only a number without an exponent is
+   * printed by jsonb as it was written.
    */
   private boolean number() {
     int start = at;
@@ -188,7 +190,9 @@ final class JsonbScan {
   }
 
   /**
-   * Reads the escape sequence after a backslash, and returns the number of bytes that its character takes in jsonb text output. Returns 0 if the sequence is invalid, or if jsonb cannot store the character.
+   * Reads the escape sequence after a backslash, and returns the number of bytes that its character
+   * takes in jsonb text output. Returns 0 if the sequence is invalid, or if jsonb cannot store the
+   * character.
    */
   private int escape() {
     return switch (charAt(at++)) {

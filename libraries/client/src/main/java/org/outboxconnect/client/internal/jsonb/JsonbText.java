@@ -29,7 +29,8 @@ public final class JsonbText {
   private static final JsonFactory JSON =
       JsonFactory.builder()
           .disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
-          // Do not cache member names. A payload may use data, such as IDs, as names, so the cache would grow and never shrink.
+          // Do not cache member names. A payload may use data, such as IDs, as names, so the cache
+          // would grow and never shrink.
           .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
           .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
           // Lift Jackson's length limits. The text is in memory already, and the writer limits its
@@ -52,9 +53,12 @@ public final class JsonbText {
   }
 
   /**
-   * Returns the UTF-8 size of this JSON's jsonb text output. The result is never too small. It is too large in only two cases: if an object repeats a member name, because jsonb keeps only the last such member, and if a number is a negative zero, because jsonb drops the sign.
+   * Returns the UTF-8 size of this JSON's jsonb text output. The result is never too small. It is
+   * too large in only two cases: if an object repeats a member name, because jsonb keeps only the
+   * last such member, and if a number is a negative zero, because jsonb drops the sign.
    *
-   * @throws EventFault if the text is not exactly one JSON value, or if jsonb cannot hold that value
+   * @throws EventFault if the text is not exactly one JSON value, or if jsonb cannot hold that
+   *     value
    */
   public static long renderedBytes(String json) throws EventFault {
     long quick = JsonbScan.renderedBytes(json);
@@ -108,7 +112,8 @@ public final class JsonbText {
       case FIELD_NAME -> renderedBytes += string(parser.currentName()) + ": ".length();
       case VALUE_STRING -> renderedBytes += string(parser.getText());
       case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> renderedBytes += number(parser.getText());
-      // The remaining tokens are braces, brackets, true, false and null, which jsonb prints unchanged.
+      // The remaining tokens are braces, brackets, true, false and null, which jsonb prints
+      // unchanged.
       default -> renderedBytes += token.asString().length();
     }
   }
@@ -162,7 +167,9 @@ public final class JsonbText {
   }
 
   /**
-   * Refuses an unpaired surrogate in the raw text. A text can contain one code unit of a surrogate pair as a JSON escape, and the other as a plain character. Jackson then sees a valid pair, but the plain code unit cannot be encoded as UTF-8.
+   * Refuses an unpaired surrogate in the raw text. A text can contain one code unit of a surrogate
+   * pair as a JSON escape, and the other as a plain character. Jackson then sees a valid pair, but
+   * the plain code unit cannot be encoded as UTF-8.
    */
   private static void refuseRawHalves(String json) throws EventFault {
     Optional<String> unstorable = Text.unstorable(json);
@@ -173,7 +180,8 @@ public final class JsonbText {
     }
   }
 
-  // Converts a parser error to an EventFault. Jackson's message may quote the payload, so the fault neither repeats that message nor keeps Jackson's exception as its cause.
+  // Converts a parser error to an EventFault. Jackson's message may quote the payload, so the fault
+  // neither repeats that message nor keeps Jackson's exception as its cause.
   private EventFault notJson(JsonProcessingException e) {
     if (e instanceof StreamConstraintsException) {
       return new EventFault(

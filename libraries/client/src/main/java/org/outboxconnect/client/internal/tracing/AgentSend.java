@@ -9,13 +9,18 @@ import org.outboxconnect.contract.internal.tracing.AgentSpans;
 import org.outboxconnect.contract.internal.tracing.JavaAgent;
 
 /**
- * Traces a send of {@code OutboxProducer} in the way that OpenTelemetry's Java agent traces a send of Kafka's own producer. The send runs in a PRODUCER span. The span's context is added to the record's headers before any interceptor sees the record.
+ * Traces a send of {@code OutboxProducer} in the way that OpenTelemetry's Java agent traces a send
+ * of Kafka's own producer. The send runs in a PRODUCER span. The span's context is added to the
+ * record's headers before any interceptor sees the record.
  */
 public final class AgentSend {
 
   private AgentSend() {}
 
-  /** Sends the record in a span. If no agent is running, or the agent does not add trace headers to Kafka records, the record is sent unchanged and without a span. */
+  /**
+   * Sends the record in a span. If no agent is running, or the agent does not add trace headers to
+   * Kafka records, the record is sent unchanged and without a span.
+   */
   public static <K, V, T> T run(
       ProducerRecord<K, V> record, Function<ProducerRecord<K, V>, T> send) {
     JavaAgent agent = JavaAgent.running().filter(JavaAgent::propagatesThroughKafka).orElse(null);
@@ -30,7 +35,9 @@ public final class AgentSend {
   }
 
   /**
-   * Returns a copy of the record with these headers set. A copy is needed because Kafka makes a record's headers read-only once the record has been sent, and an application may send the same record again.
+   * Returns a copy of the record with these headers set. A copy is needed because Kafka makes a
+   * record's headers read-only once the record has been sent, and an application may send the same
+   * record again.
    */
   private static <K, V> ProducerRecord<K, V> withHeaders(
       ProducerRecord<K, V> given, Map<String, String> headers) {

@@ -16,10 +16,13 @@ import org.outboxconnect.contract.internal.Traceparent;
 import org.outboxconnect.contract.internal.Tracestate;
 
 /**
- * The trace headers that one call of the writer adds to its events. They consist of a valid {@code traceparent}, and of {@code tracestate} and {@code baggage} if those are valid too. If the caller has set any of these
- * headers on an event, none of them is added to that event.
+ * The trace headers that one call of the writer adds to its events. They consist of a valid {@code
+ * traceparent}, and of {@code tracestate} and {@code baggage} if those are valid too. If the caller
+ * has set any of these headers on an event, none of them is added to that event.
  *
- * @param members the trace headers, each as a member of a JSON object in the form {@code "name":"value"}. The most important header comes first. The list is empty if there is no context
+ * @param members the trace headers, each as a member of a JSON object in the form {@code
+ *     "name":"value"}. The most important header comes first. The list is empty if there is no
+ *     context
  */
 public record TraceContext(List<String> members) {
 
@@ -32,7 +35,8 @@ public record TraceContext(List<String> members) {
   }
 
   /**
-   * Creates a context from the valid values. If there is no valid {@code traceparent}, the context is empty, because the other two headers only supplement the {@code traceparent}.
+   * Creates a context from the valid values. If there is no valid {@code traceparent}, the context
+   * is empty, because the other two headers only supplement the {@code traceparent}.
    *
    * @param values the header values, by lowercase name
    */
@@ -65,7 +69,9 @@ public record TraceContext(List<String> members) {
   }
 
   /**
-   * Adds the trace headers to an event's headers, unless {@code names}, the event's own header names, already include a trace header. Trace headers that would exceed the size limit are left out, the least important first, because tracing must not make an event fail.
+   * Adds the trace headers to an event's headers, unless {@code names}, the event's own header
+   * names, already include a trace header. Trace headers that would exceed the size limit are left
+   * out, the least important first, because tracing must not make an event fail.
    *
    * @param room the bytes by which the headers may still grow, in jsonb text output
    */

@@ -23,7 +23,8 @@ import org.outboxconnect.contract.internal.MixedReleases;
 public final class LibFolder {
 
   /**
-   * The name of the class loader that includes the folder's jars. The program checks its class loader for this name, to detect that it is already running with those jars.
+   * The name of the class loader that includes the folder's jars. The program checks its class
+   * loader for this name, to detect that it is already running with those jars.
    */
   private static final String LOADER = "outbox-tool-with-lib";
 
@@ -36,7 +37,9 @@ public final class LibFolder {
   private LibFolder() {}
 
   /**
-   * Calls the program's main method again, in a new class loader that includes the folder's jars, and then returns true. If there are no such jars, or if the program is already running with them, this method does nothing and returns false.
+   * Calls the program's main method again, in a new class loader that includes the folder's jars,
+   * and then returns true. If there are no such jars, or if the program is already running with
+   * them, this method does nothing and returns false.
    */
   public static boolean runsAgain(Class<?> main, String[] arguments) {
     if (LOADER.equals(main.getClassLoader().getName())) {
@@ -60,7 +63,10 @@ public final class LibFolder {
   }
 
   /**
-   * Returns the tool's jar and the jars in the folder {@code lib} beside it. In a release, the tool's jar is itself in a folder {@code lib}, and the other jars of that folder are added too. The jars of other tools are left out. They are recognized by their launcher scripts in {@code bin}.
+   * Returns the tool's jar and the jars in the folder {@code lib} beside it. In a release, the
+   * tool's jar is itself in a folder {@code lib}, and the other jars of that folder are added too.
+   * The jars of other tools are left out. They are recognized by their launcher scripts in {@code
+   * bin}.
    */
   private static List<Path> classPath(Path jar) {
     // The tool's jar comes first, so that the libraries in it take precedence over those in the

@@ -9,7 +9,9 @@ import java.util.regex.Pattern;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * Interprets the setting {@code synchronous_standby_names}. PostgreSQL matches the setting against every replication connection, including that of a CDC connector. So PostgreSQL can choose the connector as a synchronous standby, instead of a real standby.
+ * Interprets the setting {@code synchronous_standby_names}. PostgreSQL matches the setting against
+ * every replication connection, including that of a CDC connector. So PostgreSQL can choose the
+ * connector as a synchronous standby, instead of a real standby.
  *
  * @param setting a value that PostgreSQL has accepted
  */
@@ -33,7 +35,9 @@ public record SynchronousStandbys(String setting) {
   public static final String BLOCKED_FIX =
       "connect a standby with a listed application_name. To commit without any, run `ALTER SYSTEM SET synchronous_standby_names = ''` and `SELECT pg_reload_conf()` (docs/operations/failover.md#synchronous-standbys)";
 
-  /** Reads the setting. The query returns no row if this server's commits do not wait for standbys. */
+  /**
+   * Reads the setting. The query returns no row if this server's commits do not wait for standbys.
+   */
   private static final String AWAITED_QUERY =
       """
       SELECT pg_catalog.current_setting('synchronous_standby_names') AS names FROM pg_catalog.pg_settings
@@ -43,28 +47,39 @@ public record SynchronousStandbys(String setting) {
 
   /**
    * Lists the connected standbys that can confirm commits. This excludes the connection of a base
-   * backup. If the querying role is not a member of pg_monitor, the column {@code state} is null, and the query then lists every replication connection.
+   * backup. If the querying role is not a member of pg_monitor, the column {@code state} is null,
+   * and the query then lists every replication connection.
    */
   private static final String CONNECTED_QUERY =
       "SELECT application_name FROM pg_catalog.pg_stat_replication WHERE state IS NULL OR (state IN ('streaming', 'stopping') AND flush_lsn IS NOT NULL)";
 
-  /** The values of application_name that a CDC connector's replication connection can have. The first is Debezium's. The second belongs to the direct reader, which decodes the WAL without Debezium. */
+  /**
+   * The values of application_name that a CDC connector's replication connection can have. The
+   * first is Debezium's. The second belongs to the direct reader, which decodes the WAL without
+   * Debezium.
+   */
   private static final List<String> READERS = List.of("Debezium Streaming", "outbox-cdc");
 
   /**
-   * The value that the setting has on Neon, a managed PostgreSQL service. The name stands for Neon's storage layer. It belongs to a background worker, which may be absent from pg_stat_replication. This class therefore never reports that name as a missing standby.
+   * The value that the setting has on Neon, a managed PostgreSQL service. The name stands for
+   * Neon's storage layer. It belongs to a background worker, which may be absent from
+   * pg_stat_replication. This class therefore never reports that name as a missing standby.
    */
   private static final String NEON_STORAGE = "walproposer";
 
   /**
-   * Matches the number of required standbys at the start of the setting. If the setting has no such number, one standby is required.
+   * Matches the number of required standbys at the start of the setting. If the setting has no such
+   * number, one standby is required.
    */
   private static final Pattern NUMBER =
       Pattern.compile("(?i)^\\s*(?:FIRST|ANY)?\\s*(\\d{1,9})\\s*\\(");
 
   private static final Pattern NAME = Pattern.compile("(?:\"[^\"]*\")+|\\*|[^\\s,()\"*]+");
 
-  /** Checks whether the server's commits are blocked because too few standbys are streaming. Returns the setting if they are blocked, and an empty result if they are not. */
+  /**
+   * Checks whether the server's commits are blocked because too few standbys are streaming. Returns
+   * the setting if they are blocked, and an empty result if they are not.
+   */
   public static Optional<SynchronousStandbys> lacking(Connection connection) throws SQLException {
     for (String names : Queries.query(connection, AWAITED_QUERY, row -> row.getString(1))) {
       SynchronousStandbys standbys = new SynchronousStandbys(names);
@@ -109,7 +124,10 @@ public record SynchronousStandbys(String setting) {
         .formatted(setting);
   }
 
-  /** Describes the problem that {@link #matchesConnector} detects. The argument lists the slots whose connectors are currently synchronous standbys, and may be empty. */
+  /**
+   * Describes the problem that {@link #matchesConnector} detects. The argument lists the slots
+   * whose connectors are currently synchronous standbys, and may be empty.
+   */
   public String problem(List<String> slots) {
     return slots.isEmpty()
         ? "synchronous_standby_names is '%s', which can make the connector a synchronous standby"

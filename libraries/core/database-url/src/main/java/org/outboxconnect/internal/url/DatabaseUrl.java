@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A {@code postgres://} or JDBC URL, completed from {@code PG*} variables and the password file.
  * Only {@link #password} reveals the password. A URL is rejected if a typo could have moved part of
- * the password into a host, database or user name, because error messages quote those names and would reveal the password.
+ * the password into a host, database or user name, because error messages quote those names and
+ * would reveal the password.
  */
 public final class DatabaseUrl {
 
@@ -103,8 +104,8 @@ public final class DatabaseUrl {
   }
 
   /**
-   * Reads a JDBC URL, and returns its query parameters other than the user and the password. As in pgjdbc, the address comes
-   * only from the URL, never from the environment.
+   * Reads a JDBC URL, and returns its query parameters other than the user and the password. As in
+   * pgjdbc, the address comes only from the URL, never from the environment.
    */
   private List<String> readJdbc(Matcher jdbc) {
     parameters.keySet().removeAll(Set.of("host", "hostaddr", "port", "dbname"));
@@ -207,7 +208,8 @@ public final class DatabaseUrl {
   }
 
   /**
-   * Whether the URL names an authentication plugin or a socket factory. Such a plugin may read URL parameters that the driver itself does not know.
+   * Whether the URL names an authentication plugin or a socket factory. Such a plugin may read URL
+   * parameters that the driver itself does not know.
    */
   public boolean hasDriverPlugin() {
     return jdbcUrl.matches(".*[?&](authenticationPluginClassName|socketFactory)=[^&].*");
@@ -220,7 +222,9 @@ public final class DatabaseUrl {
         .collect(Collectors.joining(",", "postgres://", "/" + Parameters.encode(database())));
   }
 
-  /** Returns an equivalent URL without the password and other secrets, so that it can be printed. */
+  /**
+   * Returns an equivalent URL without the password and other secrets, so that it can be printed.
+   */
   public String withoutPassword() {
     String user = Parameters.encode(user());
     return jdbcUrl.contains("?")

@@ -9,7 +9,10 @@ public final class InvalidUrlException extends InvalidInputException {
 
   private final String found;
 
-  /** Creates an exception. {@code found} names the fault with a noun phrase, such as "an invalid port", and {@code hint} says how to fix it. */
+  /**
+   * Creates an exception. {@code found} names the fault with a noun phrase, such as "an invalid
+   * port", and {@code hint} says how to fix it.
+   */
   public InvalidUrlException(String found, String hint) {
     super("The database URL has " + found, hint);
     this.found = found;

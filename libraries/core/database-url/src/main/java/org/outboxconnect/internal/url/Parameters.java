@@ -42,8 +42,8 @@ final class Parameters {
           "load_balance_hosts=disable", "false");
 
   /**
-   * Matches the parameters that are accepted but ignored, because each of our tools sets its own application name,
-   * timeouts and session options.
+   * Matches the parameters that are accepted but ignored, because each of our tools sets its own
+   * application name, timeouts and session options.
    */
   private static final String IGNORED =
       "(fallback_)?application_name|connect_timeout|tcp_user_timeout|options|client_encoding"
@@ -87,7 +87,8 @@ final class Parameters {
       jdbc.putIfAbsent("sslmode", "verify-full");
     }
     jdbc.keySet().removeAll(present);
-    // If the URL has pgjdbc's parameter ssl, do not add an sslmode. That parameter implies sslmode=verify-full, and the variable PGSSLMODE must not weaken that mode.
+    // If the URL has pgjdbc's parameter ssl, do not add an sslmode. That parameter implies
+    // sslmode=verify-full, and the variable PGSSLMODE must not weaken that mode.
     if (present.contains("ssl")) {
       jdbc.remove("sslmode");
     }

@@ -56,7 +56,10 @@ final class PasswordFile {
     }
   }
 
-  /** Splits a line at its unescaped colons. The fields keep their backslashes, so that the caller can distinguish an escaped asterisk from the wildcard. */
+  /**
+   * Splits a line at its unescaped colons. The fields keep their backslashes, so that the caller
+   * can distinguish an escaped asterisk from the wildcard.
+   */
   private static List<String> fields(String line) {
     List<String> fields = new ArrayList<>();
     int start = 0;

@@ -8,8 +8,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Forecasts when a slot will reach a limit.
  *
- * @param outageBudgetSeconds how long the slot's consumer may be down, starting now, before the slot reaches a limit. It is infinity if the server writes no WAL, and null if no limit is known or the rate of WAL is unknown. Even a healthy slot has a finite budget if it has a limit, so use this figure for capacity planning, not for paging on-call.
- * @param timeToExhaustionSeconds the time until the slot actually reaches a limit. It equals the outage budget while the slot is not catching up, and is infinity while the slot is catching up. It is null if unknown. Use this figure for paging.
+ * @param outageBudgetSeconds how long the slot's consumer may be down, starting now, before the
+ *     slot reaches a limit. It is infinity if the server writes no WAL, and null if no limit is
+ *     known or the rate of WAL is unknown. Even a healthy slot has a finite budget if it has a
+ *     limit, so use this figure for capacity planning, not for paging on-call.
+ * @param timeToExhaustionSeconds the time until the slot actually reaches a limit. It equals the
+ *     outage budget while the slot is not catching up, and is infinity while the slot is catching
+ *     up. It is null if unknown. Use this figure for paging.
  * @param limit the limit that is reached first; null if unknown
  * @param lowConfidence whether the server's rate of WAL has been observed for less than a day
  * @param batchExceedsRoom whether the busiest hour of the last day alone would exhaust the

@@ -16,7 +16,8 @@ import org.outboxconnect.monitor.sample.WalDirectory;
  * holds the nearest known limit in bytes of WAL, and the nearest known limit in time.
  *
  * @param room the headroom in bytes; null if no such limit is known, although one may exist
- * @param time the time until the slot is invalidated or removed for being inactive; null if there is no such limit
+ * @param time the time until the slot is invalidated or removed for being inactive; null if there
+ *     is no such limit
  */
 public record Headroom(@Nullable Room room, @Nullable Time time) {
 
@@ -40,7 +41,8 @@ public record Headroom(@Nullable Room room, @Nullable Time time) {
   private static final Headroom NONE = new Headroom(null, null);
 
   /**
-   * If a slot's {@code safe_wal_size} is below this many WAL segments, its headroom counts as zero. Such a small value is not reliable, because the server rounds it to whole segments.
+   * If a slot's {@code safe_wal_size} is below this many WAL segments, its headroom counts as zero.
+   * Such a small value is not reliable, because the server rounds it to whole segments.
    */
   private static final int ROUNDED_SEGMENTS = 2;
 

@@ -4,13 +4,16 @@ import java.util.Arrays;
 import java.util.OptionalDouble;
 
 /**
- * The number of WAL bytes that a server has written in each recent minute, oldest minute first. Immutable.
+ * The number of WAL bytes that a server has written in each recent minute, oldest minute first.
+ * Immutable.
  *
  * <p>The class forecasts how long it takes to write a given amount of WAL. With 24 hours of
  * history, the forecast is the shorter of two estimates. The first, the replay, assumes that the
  * last 24 hours repeat from their start. The second assumes that the mean rate of the last hour
- * continues. The replay anticipates nightly and hourly batch jobs. For example, it warned 4 hours before a nightly job, whereas the mean alone gave only 7 minutes of warning. The mean is needed to detect a change in load. With less than 24 hours of history, the forecast has low confidence and uses the higher of the 5-minute mean and the
- * overall mean.
+ * continues. The replay anticipates nightly and hourly batch jobs. For example, it warned 4 hours
+ * before a nightly job, whereas the mean alone gave only 7 minutes of warning. The mean is needed
+ * to detect a change in load. With less than 24 hours of history, the forecast has low confidence
+ * and uses the higher of the 5-minute mean and the overall mean.
  */
 public final class WalLoad {
 
@@ -50,7 +53,8 @@ public final class WalLoad {
   /**
    * Estimates the seconds until the given amount of WAL is written.
    *
-   * @return the estimate; infinity if the server writes no WAL; empty if the history does not cover a full minute yet
+   * @return the estimate; infinity if the server writes no WAL; empty if the history does not cover
+   *     a full minute yet
    */
   public OptionalDouble secondsToWrite(long room) {
     if (bytes.length == 0) {
@@ -79,13 +83,15 @@ public final class WalLoad {
     if (day == 0) {
       return Double.POSITIVE_INFINITY;
     }
-    // Count whole days first. Subtracting 1 leaves between 1 byte and one day's WAL for the last day.
+    // Count whole days first. Subtracting 1 leaves between 1 byte and one day's WAL for the last
+    // day.
     long wholeDays = (room - 1) / day;
     return (wholeDays * DAY + minutesUntil(room - wholeDays * day)) * MINUTE_SECONDS;
   }
 
   /**
-   * Returns how many minutes the server took, from the start of the recorded day, to write {@code rest} bytes. {@code rest} must be between 1 and the day's total.
+   * Returns how many minutes the server took, from the start of the recorded day, to write {@code
+   * rest} bytes. {@code rest} must be between 1 and the day's total.
    */
   private double minutesUntil(long rest) {
     long left = rest;

@@ -37,7 +37,8 @@ public final class HistoryFile {
   }
 
   /**
-   * Replaces the file with the current history. Does nothing if the monitor has not polled the server yet.
+   * Replaces the file with the current history. Does nothing if the monitor has not polled the
+   * server yet.
    *
    * @throws IOException if the new file cannot be written; the old file is then left in place
    */

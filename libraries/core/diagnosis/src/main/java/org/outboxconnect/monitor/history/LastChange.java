@@ -6,8 +6,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks a value that the monitor polls, and the time of the poll at which the value last changed. Null is a value like any other. Not
- * thread-safe.
+ * Tracks a value that the monitor polls, and the time of the poll at which the value last changed.
+ * Null is a value like any other. Not thread-safe.
  *
  * @param <T> the type of the value
  */

@@ -25,7 +25,10 @@ final class MinutePositions {
   private OptionalLong lastMillis = OptionalLong.empty();
   private long lastBytes;
 
-  /** Records the end of WAL ({@code head}) that a poll found. A poll that is not later than the previous poll is ignored. */
+  /**
+   * Records the end of WAL ({@code head}) that a poll found. A poll that is not later than the
+   * previous poll is ignored.
+   */
   void add(Instant at, Lsn head) {
     long now = at.toEpochMilli();
     if (lastMillis.isPresent() && now <= lastMillis.getAsLong()) {
@@ -38,7 +41,8 @@ final class MinutePositions {
 
   private void mark(long then, long now, long bytes) {
     if (now - then > Duration.ofDays(1).toMillis()) {
-      // Discard all recorded minutes. The previous poll is more than a day old, and interpolating over such a gap would not show the real load.
+      // Discard all recorded minutes. The previous poll is more than a day old, and interpolating
+      // over such a gap would not show the real load.
       size = 0;
       return;
     }
@@ -86,7 +90,10 @@ final class MinutePositions {
     return positions;
   }
 
-  /** Restores the positions that were saved before a monitor restart. The minutes up to the next poll are later interpolated from the last saved position. */
+  /**
+   * Restores the positions that were saved before a monitor restart. The minutes up to the next
+   * poll are later interpolated from the last saved position.
+   */
   void restore(Instant oldestMinute, long[] positions) {
     long minute = oldestMinute.toEpochMilli() / MINUTE_MILLIS;
     for (long position : positions) {

@@ -9,8 +9,10 @@ import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
- * Detects that a connector's offset in Kafka Connect is beyond the server's end of WAL. Each poll first reads the end of WAL and then reads the offset. Between the two reads, a healthy connector can advance beyond the position that was read. The check therefore requires that the offset of the previous poll is also beyond the
- * current end of WAL.
+ * Detects that a connector's offset in Kafka Connect is beyond the server's end of WAL. Each poll
+ * first reads the end of WAL and then reads the offset. Between the two reads, a healthy connector
+ * can advance beyond the position that was read. The check therefore requires that the offset of
+ * the previous poll is also beyond the current end of WAL.
  */
 final class OffsetCheck {
 

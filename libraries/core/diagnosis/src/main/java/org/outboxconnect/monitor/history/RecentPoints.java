@@ -12,8 +12,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds one {@link SlotPoint} for each poll of the last half hour, oldest first. A point contains a slot's distances in the WAL, such as the bytes that the slot retains and the bytes by which its consumer lags.
- * Not thread-safe.
+ * Holds one {@link SlotPoint} for each poll of the last half hour, oldest first. A point contains a
+ * slot's distances in the WAL, such as the bytes that the slot retains and the bytes by which its
+ * consumer lags. Not thread-safe.
  */
 final class RecentPoints {
 
@@ -52,7 +53,10 @@ final class RecentPoints {
   }
 
   /**
-   * Tells whether a distance is growing. It is growing if each of its values in the last {@code time} exceeds each of its values in the equally long period before. Whole periods are compared because the distances of a healthy slot rise and fall in a sawtooth, so two points alone show no trend.
+   * Tells whether a distance is growing. It is growing if each of its values in the last {@code
+   * time} exceeds each of its values in the equally long period before. Whole periods are compared
+   * because the distances of a healthy slot rise and fall in a sawtooth, so two points alone show
+   * no trend.
    */
   boolean grow(Function<SlotPoint, @Nullable Long> measure, Duration time) {
     Instant middle = newest().at().minus(time);
@@ -69,7 +73,10 @@ final class RecentPoints {
 
   /**
    * Returns how long logical decoding has been spilling changes to temporary files, or streaming
-   * them, without completing a transaction. Only the points after the last decoded transaction are considered. The time starts at the first of these points that shows more spilled bytes than its predecessor, and is zero if there is no such point. The time before that point does not count, because the server may have been idle.
+   * them, without completing a transaction. Only the points after the last decoded transaction are
+   * considered. The time starts at the first of these points that shows more spilled bytes than its
+   * predecessor, and is zero if there is no such point. The time before that point does not count,
+   * because the server may have been idle.
    */
   Duration spilling() {
     SlotPoint before = null;

@@ -21,7 +21,9 @@ import org.outboxconnect.monitor.sample.SlotSample;
 public final class ServerHistory implements LagSource {
 
   /**
-   * A consumer that lags by less than this many bytes counts as having confirmed all WAL. This tolerance is needed because the confirmed position of an idle slot's consumer stays slightly behind the end of WAL. In measurements, the gap was 56 to 408 bytes.
+   * A consumer that lags by less than this many bytes counts as having confirmed all WAL. This
+   * tolerance is needed because the confirmed position of an idle slot's consumer stays slightly
+   * behind the end of WAL. In measurements, the gap was 56 to 408 bytes.
    */
   public static final long RESIDUE_BYTES = 1_024;
 
@@ -41,7 +43,10 @@ public final class ServerHistory implements LagSource {
   private final LastChange<Boolean> unexplained = new LastChange<>();
   private final LastChange<Boolean> archiverFailing = new LastChange<>();
 
-  /** A change that a poll has detected and that concerns the whole server, as opposed to a fault of one slot. It is unrelated to the events in an outbox. */
+  /**
+   * A change that a poll has detected and that concerns the whole server, as opposed to a fault of
+   * one slot. It is unrelated to the events in an outbox.
+   */
   public enum Event {
     /** The server's role changed: primary to standby or back. */
     ROLE_CHANGED,
@@ -50,7 +55,8 @@ public final class ServerHistory implements LagSource {
   }
 
   /**
-   * Adds a sample, which is the result of one poll. Call this method once per sample, in the order of the polls.
+   * Adds a sample, which is the result of one poll. Call this method once per sample, in the order
+   * of the polls.
    *
    * @return the detected events, each with a description
    */
@@ -81,7 +87,8 @@ public final class ServerHistory implements LagSource {
     }
     if (sample.takenAt().isBefore(lastLook.minus(CLOCK_STEP))) {
       events.put(Event.HISTORY_DROPPED, "the monitor's clock was set back");
-      // Discard the time of the last role change, because a time from before the clock was set back cannot be compared with later times.
+      // Discard the time of the last role change, because a time from before the clock was set back
+      // cannot be compared with later times.
       roleChanged = null;
     }
     return events;
@@ -98,7 +105,10 @@ public final class ServerHistory implements LagSource {
     return Optional.of(new SavedHistory(server, minutes, marks));
   }
 
-  /** Creates a history from the state that was saved before a monitor restart. The next poll checks whether that state still applies to the server. */
+  /**
+   * Creates a history from the state that was saved before a monitor restart. The next poll checks
+   * whether that state still applies to the server.
+   */
   static ServerHistory restored(SavedHistory saved) {
     ServerHistory history = new ServerHistory();
     history.continuity = saved.server();
@@ -147,7 +157,10 @@ public final class ServerHistory implements LagSource {
     archiverFailing.see(failing, sample.takenAt());
   }
 
-  /** How long the server has kept more WAL than its slots and settings explain (see {@link UnexplainedWal}). The result is zero if there is no such WAL, or if that is unknown. */
+  /**
+   * How long the server has kept more WAL than its slots and settings explain (see {@link
+   * UnexplainedWal}). The result is zero if there is no such WAL, or if that is unknown.
+   */
   public Duration unexplainedWal() {
     return unexplained.ageIf(true, lastLook);
   }
@@ -170,7 +183,10 @@ public final class ServerHistory implements LagSource {
     return Optional.ofNullable(slots.get(name));
   }
 
-  /** Returns the bytes of WAL that were written in each full minute, oldest first. The result covers at most the last 24 hours. */
+  /**
+   * Returns the bytes of WAL that were written in each full minute, oldest first. The result covers
+   * at most the last 24 hours.
+   */
   public long[] minuteBytes() {
     return minutes.deltas();
   }

@@ -18,10 +18,14 @@ import org.outboxconnect.monitor.sample.SlotStatistics;
  * On PostgreSQL 17 and later, that reset is immediate.
  *
  * <p>The statistics also start over after a manual reset, which the server records, and after a
- * server crash, which need not restart the postmaster. Neither case must be mistaken for a recreated slot. A crash is recognized by two signs. It resets all statistics, including those of the archiver and the tables. It also leaves the slot at the position that the last checkpoint saved, whereas a new slot starts at the end of WAL.
+ * server crash, which need not restart the postmaster. Neither case must be mistaken for a
+ * recreated slot. A crash is recognized by two signs. It resets all statistics, including those of
+ * the archiver and the tables. It also leaves the slot at the position that the last checkpoint
+ * saved, whereas a new slot starts at the end of WAL.
  *
  * @param startedAt when the server started; null if unknown
- * @param statistics the slot's decoding statistics; null if unknown, and before PostgreSQL 17, where recreating a slot does not reset them immediately
+ * @param statistics the slot's decoding statistics; null if unknown, and before PostgreSQL 17,
+ *     where recreating a slot does not reset them immediately
  * @param countedSince when all of the server's statistics were last reset; null if unknown
  * @param confirmed the slot's confirmed LSN; null for a physical slot
  * @param keptFrom the oldest WAL retained for the slot; null if the slot retains no WAL
@@ -60,7 +64,10 @@ record SlotFingerprint(
         .sum();
   }
 
-  /** Whether the slot was recreated since the previous poll. The result is false if the old slot had already lost its WAL, because recreating such a slot is the normal repair. */
+  /**
+   * Whether the slot was recreated since the previous poll. The result is false if the old slot had
+   * already lost its WAL, because recreating such a slot is the normal repair.
+   */
   boolean isRecreatedSince(SlotFingerprint before) {
     return startedAt != null
         && startedAt.equals(before.startedAt)

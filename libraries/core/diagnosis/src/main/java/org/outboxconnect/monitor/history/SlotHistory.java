@@ -12,7 +12,10 @@ import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
- * The history of a slot. It records the slot's distances in the WAL over the last half hour, such as the retained bytes and the lag (see {@link SlotPoint}). It also records how long each of the slot's values has been unchanged. Here, the <em>consumer</em> is the client that reads the slot. Not thread-safe: only the polling thread uses it.
+ * The history of a slot. It records the slot's distances in the WAL over the last half hour, such
+ * as the retained bytes and the lag (see {@link SlotPoint}). It also records how long each of the
+ * slot's values has been unchanged. Here, the <em>consumer</em> is the client that reads the slot.
+ * Not thread-safe: only the polling thread uses it.
  */
 public final class SlotHistory {
 
@@ -33,7 +36,10 @@ public final class SlotHistory {
     return marks;
   }
 
-  /** Creates a history from the values that were saved before a monitor restart. These values include the times at which the slot's positions last changed. */
+  /**
+   * Creates a history from the values that were saved before a monitor restart. These values
+   * include the times at which the slot's positions last changed.
+   */
   static SlotHistory restored(TrackedValues marks) {
     SlotHistory history = new SlotHistory();
     history.marks = marks;
@@ -60,7 +66,8 @@ public final class SlotHistory {
     if (slot.use().active()) {
       lastSilence = silent();
     } else if (confirmedFlat().compareTo(inactive()) <= 0) {
-      // The slot has advanced since it became inactive, so the value of silentAtDisconnect() is out of date.
+      // The slot has advanced since it became inactive, so the value of silentAtDisconnect() is out
+      // of date.
       lastSilence = Duration.ZERO;
     }
     ConnectSample connector = sample.connectors().get(slot.name());
@@ -105,7 +112,9 @@ public final class SlotHistory {
   }
 
   /**
-   * How long the standby that uses this physical slot has seemed to lack a usable copy of an outbox's failover slot. A failover slot is a logical slot that PostgreSQL copies to standbys. The result is zero if the standby does not seem to lack the copy.
+   * How long the standby that uses this physical slot has seemed to lack a usable copy of an
+   * outbox's failover slot. A failover slot is a logical slot that PostgreSQL copies to standbys.
+   * The result is zero if the standby does not seem to lack the copy.
    */
   public Duration unsynced() {
     return marks.unsynced.value() == null ? Duration.ZERO : marks.unsynced.age(lastLook);
@@ -122,7 +131,8 @@ public final class SlotHistory {
   }
 
   /**
-   * Whether the slot has been inactive since before the first poll, for an unknown time. Only PostgreSQL 17 and later report when a slot became inactive.
+   * Whether the slot has been inactive since before the first poll, for an unknown time. Only
+   * PostgreSQL 17 and later report when a slot became inactive.
    */
   public boolean isInactiveForUnknownTime() {
     return !isStartOfAbsenceKnown;
@@ -160,7 +170,9 @@ public final class SlotHistory {
 
   /**
    * How long {@code reply_time} has been unchanged; zero if the consumer has sent no status update
-   * or its walsender is not visible. The consumer sets {@code reply_time} by its own clock, so subtracting it from the server's time would depend on that clock. This method depends only on the monitor's clock.
+   * or its walsender is not visible. The consumer sets {@code reply_time} by its own clock, so
+   * subtracting it from the server's time would depend on that clock. This method depends only on
+   * the monitor's clock.
    */
   public Duration silent() {
     return marks.reply.value() == null ? Duration.ZERO : marks.reply.age(lastLook);
@@ -201,7 +213,8 @@ public final class SlotHistory {
   }
 
   /**
-   * How long the retained WAL has been growing while {@code restart_lsn} has stayed unchanged; zero if the retained WAL has not grown since {@code restart_lsn} last moved.
+   * How long the retained WAL has been growing while {@code restart_lsn} has stayed unchanged; zero
+   * if the retained WAL has not grown since {@code restart_lsn} last moved.
    */
   public Duration flatGrowth() {
     return marks.growing.ageIf(true, lastLook);
@@ -227,13 +240,17 @@ public final class SlotHistory {
     return change(SlotPoint::behind, window);
   }
 
-  /** The bytes that logical decoding has spilled to temporary files, or streamed before their transaction ended, over the last {@code window}; empty if unknown. */
+  /**
+   * The bytes that logical decoding has spilled to temporary files, or streamed before their
+   * transaction ended, over the last {@code window}; empty if unknown.
+   */
   public Optional<Long> spilled(Duration window) {
     return change(SlotPoint::spilled, window);
   }
 
   /**
-   * How long logical decoding has been spilling changes to temporary files, or streaming them, without completing a transaction. The result is at most half an hour.
+   * How long logical decoding has been spilling changes to temporary files, or streaming them,
+   * without completing a transaction. The result is at most half an hour.
    */
   public Duration spilling() {
     return points.spilling();

@@ -8,11 +8,13 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.SlotStatistics;
 
 /**
- * A slot's WAL distances at one poll, in bytes. A distance is the number of bytes between two LSNs. A value is null if it does not exist for this slot, or if a missing privilege hides it.
+ * A slot's WAL distances at one poll, in bytes. A distance is the number of bytes between two LSNs.
+ * A value is null if it does not exist for this slot, or if a missing privilege hides it.
  *
  * @param at the time of the poll
  * @param retained the distance from the oldest WAL that the slot retains to the end of WAL
- * @param behind the distance from the slot's confirmed LSN to the end of the WAL that can be decoded
+ * @param behind the distance from the slot's confirmed LSN to the end of the WAL that can be
+ *     decoded
  * @param pinned the distance from the oldest WAL that the slot retains to the slot's confirmed LSN
  * @param spilled the bytes that logical decoding has spilled to temporary files or streamed,
  *     according to the slot's statistics

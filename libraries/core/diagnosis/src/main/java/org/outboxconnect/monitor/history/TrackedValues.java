@@ -45,7 +45,10 @@ final class TrackedValues {
   /** Whether the slot's confirmed LSN was ahead of the offset that Kafka Connect has stored. */
   final LastChange<Boolean> ahead = new LastChange<>();
 
-  /** Whether the outbox table's count of inserted rows exceeded {@link #insertedBaseline}, which means that new rows were waiting for the slot's consumer. */
+  /**
+   * Whether the outbox table's count of inserted rows exceeded {@link #insertedBaseline}, which
+   * means that new rows were waiting for the slot's consumer.
+   */
   final LastChange<Boolean> inflow = new LastChange<>();
 
   /** Whether the slot retained clearly more WAL than {@link #retainedBaseline}. */
@@ -58,7 +61,9 @@ final class TrackedValues {
   final LastChange<Boolean> unused = new LastChange<>();
 
   /**
-   * Tracks how long the standby that uses this physical slot has seemed to lack a usable copy of a failover slot. During that time, the value is the physical slot's catalog_xmin, or 0 if it has none. At all other times the value is null.
+   * Tracks how long the standby that uses this physical slot has seemed to lack a usable copy of a
+   * failover slot. During that time, the value is the physical slot's catalog_xmin, or 0 if it has
+   * none. At all other times the value is null.
    */
   final LastChange<Long> unsynced = new LastChange<>();
 
@@ -97,7 +102,8 @@ final class TrackedValues {
             .outboxOf(slot.name())
             .flatMap(outbox -> outbox.statistics().value())
             .map(OutboxStatistics::inserted);
-    // If the consumer has confirmed all WAL, it has also confirmed every insert, even an insert that the statistics count late. The baseline is then set to the current count.
+    // If the consumer has confirmed all WAL, it has also confirmed every insert, even an insert
+    // that the statistics count late. The baseline is then set to the current count.
     boolean allConfirmed = behind != null && behind <= 0;
     if (insertedBaseline == NO_BASELINE
         || allConfirmed

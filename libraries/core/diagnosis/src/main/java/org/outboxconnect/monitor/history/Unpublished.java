@@ -40,14 +40,18 @@ public final class Unpublished {
       case RETAINED ->
           behind.map(age -> kept.filter(other -> other.compareTo(age) > 0).orElse(age));
       case TRANSIENT -> Stream.concat(kept.stream(), behind.stream()).max(naturalOrder());
-      // In these modes, only the age of fallback rows is known. If there are none, the result is unknown rather than zero, because a logical decoding message may still be waiting.
+      // In these modes, only the age of fallback rows is known. If there are none, the result is
+      // unknown rather than zero, because a logical decoding message may still be waiting.
       case WAL_MESSAGE, CDC -> kept.filter(age -> !age.isZero());
     };
   }
 
   /**
-   * Age of the oldest event that waits for the slot's consumer, which excludes fallback rows.
-   * If the relay does not report its delay, the age depends on the write mode. {@code RETAINED} rows stay in the table, so their age is read from the table. {@code TRANSIENT} rows are deleted at once, so the table's count of inserts is compared with the slot's progress. Logical decoding messages leave no trace in the table, so their age is unknown.
+   * Age of the oldest event that waits for the slot's consumer, which excludes fallback rows. If
+   * the relay does not report its delay, the age depends on the write mode. {@code RETAINED} rows
+   * stay in the table, so their age is read from the table. {@code TRANSIENT} rows are deleted at
+   * once, so the table's count of inserts is compared with the slot's progress. Logical decoding
+   * messages leave no trace in the table, so their age is unknown.
    *
    * @param outbox its latest sample
    * @param slot its slot's history; null if it has no slot, or the slot is missing

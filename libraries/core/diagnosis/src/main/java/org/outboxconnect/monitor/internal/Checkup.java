@@ -26,8 +26,10 @@ import org.outboxconnect.monitor.watch.Expectations;
 import org.outboxconnect.monitor.watch.ServerAccess;
 
 /**
- * The result of checking a database once, as {@code outboxctl} does. The check uses the monitor's queries and rules, with the default thresholds. There are no earlier polls to compare with, so the rules about trends do not apply. The commands that the findings recommend contain no
- * URLs of the database or of Kafka Connect, because the caller adds the URLs that it uses.
+ * The result of checking a database once, as {@code outboxctl} does. The check uses the monitor's
+ * queries and rules, with the default thresholds. There are no earlier polls to compare with, so
+ * the rules about trends do not apply. The commands that the findings recommend contain no URLs of
+ * the database or of Kafka Connect, because the caller adds the URLs that it uses.
  *
  * @param look what the poll found
  * @param findings everything that is wrong
@@ -39,7 +41,8 @@ public record Checkup(Look look, List<Finding> findings) {
   /**
    * Polls a database once, on a connection of its own.
    *
-   * @param captures the settings that decide what each Debezium connector captures, by the name of the connector's slot, as far as they are known
+   * @param captures the settings that decide what each Debezium connector captures, by the name of
+   *     the connector's slot, as far as they are known
    */
   public static Reading<Checkup> of(
       ServerAccess access, Map<String, Capture> captures, InstantSource clock) {

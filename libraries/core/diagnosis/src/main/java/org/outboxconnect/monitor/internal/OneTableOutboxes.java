@@ -16,13 +16,17 @@ import org.outboxconnect.monitor.sample.StandaloneTable;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
- * Finds the slot that relays each outbox table of a one-table setup. That setup has no registry in which the slot could be looked up. This class remembers the slots that it has found until the next poll, so that dropping the slot or its publication raises
- * an alert. Not thread-safe.
+ * Finds the slot that relays each outbox table of a one-table setup. That setup has no registry in
+ * which the slot could be looked up. This class remembers the slots that it has found until the
+ * next poll, so that dropping the slot or its publication raises an alert. Not thread-safe.
  */
 final class OneTableOutboxes {
   private List<OutboxWatch> previous = List.of();
 
-  /** Adds the one-table outboxes to a sample, which is the result of one poll. The sample must already contain the connectors that Kafka Connect reports. */
+  /**
+   * Adds the one-table outboxes to a sample, which is the result of one poll. The sample must
+   * already contain the connectors that Kafka Connect reports.
+   */
   ServerSample addTo(ServerSample sample) {
     Map<String, Capture> captures = new HashMap<>();
     sample
@@ -60,7 +64,11 @@ final class OneTableOutboxes {
     return sample.withOutboxes(all);
   }
 
-  /** Whether a full installation has taken over the slot of a one-table outbox that the monitor's configuration lists. The result is also true if a full installation exists but its status could not be read, because it may have taken the slot over. */
+  /**
+   * Whether a full installation has taken over the slot of a one-table outbox that the monitor's
+   * configuration lists. The result is also true if a full installation exists but its status could
+   * not be read, because it may have taken the slot over.
+   */
   private static boolean mayBeAdopted(OutboxSample configured, ServerSample sample) {
     return (sample.discovery().installed() && sample.discovery().outboxes().hasFailed())
         || sample.outboxesOf(slotOf(configured.watch())).stream()
@@ -68,10 +76,13 @@ final class OneTableOutboxes {
   }
 
   /**
-   * Finds the slot of a Debezium connector that reads the table's own publication. A table's own publication lists that table and no other. If the database has only one outbox table, a connector also matches if it has the heartbeat query of the one-table preset. This second rule finds the connector even if the publication is missing, so that the monitor notices the missing publication. Publications of other
-   * databases can have the same name, so several connectors may match. A connector whose slot is in
-   * the table's database is preferred to a connector whose slot does not exist. A slot of another
-   * database never counts.
+   * Finds the slot of a Debezium connector that reads the table's own publication. A table's own
+   * publication lists that table and no other. If the database has only one outbox table, a
+   * connector also matches if it has the heartbeat query of the one-table preset. This second rule
+   * finds the connector even if the publication is missing, so that the monitor notices the missing
+   * publication. Publications of other databases can have the same name, so several connectors may
+   * match. A connector whose slot is in the table's database is preferred to a connector whose slot
+   * does not exist. A slot of another database never counts.
    */
   private static Optional<OutboxSample> fromConnector(
       StandaloneTable table, ServerSample sample, Map<String, Capture> captures) {
@@ -92,7 +103,10 @@ final class OneTableOutboxes {
         .or(() -> candidates.stream().findFirst());
   }
 
-  /** Finds the slot that has the same name as the table's own publication. The one-table preset gives the slot and the publication the same name. */
+  /**
+   * Finds the slot that has the same name as the table's own publication. The one-table preset
+   * gives the slot and the publication the same name.
+   */
   private static Optional<OutboxSample> fromSlotName(StandaloneTable table, ServerSample sample) {
     return sample.slots().stream()
         .filter(slot -> isIn(slot, table))

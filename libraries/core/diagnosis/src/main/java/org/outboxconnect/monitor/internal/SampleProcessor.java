@@ -27,7 +27,9 @@ import org.outboxconnect.monitor.verdict.SlotAssessment;
 
 /**
  * Turns each sample, which holds the raw data of one poll of a server, into a {@link Look}, which
- * adds the diagnoses and trends that the monitor shows. Call {@code process} once per sample, in the order of the polls. All slots are recorded and assessed, but the result contains only the slots that {@code isShown} accepts. Not thread-safe.
+ * adds the diagnoses and trends that the monitor shows. Call {@code process} once per sample, in
+ * the order of the polls. All slots are recorded and assessed, but the result contains only the
+ * slots that {@code isShown} accepts. Not thread-safe.
  */
 public final class SampleProcessor {
 
@@ -50,7 +52,8 @@ public final class SampleProcessor {
    * The result of processing a sample.
    *
    * @param look the data to show
-   * @param events the changes that the sample revealed, such as the promotion of a standby, each with a description
+   * @param events the changes that the sample revealed, such as the promotion of a standby, each
+   *     with a description
    */
   public record Result(Look look, Map<ServerHistory.Event, String> events) {}
 

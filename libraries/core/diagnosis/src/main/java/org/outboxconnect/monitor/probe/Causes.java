@@ -8,7 +8,10 @@ import java.net.UnknownHostException;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 
-/** Inspects the chain of causes of a JDBC driver's exception. The exception's own message is not enough, because it is the same for many different failures. */
+/**
+ * Inspects the chain of causes of a JDBC driver's exception. The exception's own message is not
+ * enough, because it is the same for many different failures.
+ */
 final class Causes {
 
   private static final int MOST = 10;
@@ -20,7 +23,9 @@ final class Causes {
   }
 
   /**
-   * Returns a short description of the root cause in parentheses, to append to the driver's message. The result is empty if the exception has no cause. It never quotes the cause's message.
+   * Returns a short description of the root cause in parentheses, to append to the driver's
+   * message. The result is empty if the exception has no cause. It never quotes the cause's
+   * message.
    */
   static String suffix(Throwable failure) {
     Throwable root = all(failure).reduce(failure, (upper, lower) -> lower);

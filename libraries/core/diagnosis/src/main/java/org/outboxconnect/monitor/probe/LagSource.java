@@ -15,7 +15,8 @@ public interface LagSource {
    * @param confirmed the slot's confirmed LSN
    * @param head the server's end of WAL
    * @param now the time by the monitor's clock
-   * @return zero if the slot has confirmed all WAL; empty if no earlier positions of the server have been recorded
+   * @return zero if the slot has confirmed all WAL; empty if no earlier positions of the server
+   *     have been recorded
    */
   Optional<Duration> lag(Lsn confirmed, Lsn head, Instant now);
 }

@@ -26,7 +26,8 @@ final class Login {
   private Login() {}
 
   /**
-   * Opens a session. If the server rejects the login and the role name has surrounding whitespace, this method retries with the trimmed name, because such whitespace is usually unintended.
+   * Opens a session. If the server rejects the login and the role name has surrounding whitespace,
+   * this method retries with the trimmed name, because such whitespace is usually unintended.
    */
   static Session to(ServerAccess server) throws SQLException {
     try {
@@ -56,7 +57,8 @@ final class Login {
       return Session.on(connect(server.url(), properties), SESSION);
     } catch (SQLException failure) {
       // Add a hint if the login failed for lack of a password. With SCRAM authentication, the
-      // driver reports that failure (SQLSTATE 08004). With other authentication methods, the server reports it (28P01).
+      // driver reports that failure (SQLSTATE 08004). With other authentication methods, the server
+      // reports it (28P01).
       if (password.isEmpty()
           && !server.url().contains("authenticationPluginClassName=")
           && String.valueOf(failure.getSQLState()).matches("08004|28P01")) {
@@ -72,7 +74,9 @@ final class Login {
   }
 
   /**
-   * Connects to the server. If the startup options are refused as a protocol violation, this method connects again without them. PgBouncer refuses these options unless it is configured to ignore them.
+   * Connects to the server. If the startup options are refused as a protocol violation, this method
+   * connects again without them. PgBouncer refuses these options unless it is configured to ignore
+   * them.
    */
   private static Connection connect(String url, Properties properties) throws SQLException {
     try {

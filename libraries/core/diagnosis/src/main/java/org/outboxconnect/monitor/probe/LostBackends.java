@@ -7,12 +7,18 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Tracks the PostgreSQL backends that the monitor's broken connections may have left running, which are called <em>lost</em> backends here. A hung backend outlives its connection, and a backend that a network failure has cut off stays for hours. Without this tracking, each poll could leave another backend behind. Not thread-safe.
+ * Tracks the PostgreSQL backends that the monitor's broken connections may have left running, which
+ * are called <em>lost</em> backends here. A hung backend outlives its connection, and a backend
+ * that a network failure has cut off stays for hours. Without this tracking, each poll could leave
+ * another backend behind. Not thread-safe.
  */
 final class LostBackends {
 
   /**
-   * The FROM and WHERE clauses that select one lost backend. They also compare the start time, the role and the application name, so that they match only the monitor's own backend. The pid alone is not enough, because a pid can be reused, and a connection pooler can give a backend to another client.
+   * The FROM and WHERE clauses that select one lost backend. They also compare the start time, the
+   * role and the application name, so that they match only the monitor's own backend. The pid alone
+   * is not enough, because a pid can be reused, and a connection pooler can give a backend to
+   * another client.
    */
   private static final String THIS_ONE =
       """
@@ -46,7 +52,8 @@ final class LostBackends {
   }
 
   /**
-   * Terminates the lost backends, and stops tracking those that have exited. If a backend is still running afterwards, returns a message about that backend.
+   * Terminates the lost backends, and stops tracking those that have exited. If a backend is still
+   * running afterwards, returns a message about that backend.
    */
   Optional<String> hanging(Session session) throws SQLException {
     for (Iterator<Backend> backends = lost.iterator(); backends.hasNext(); ) {

@@ -46,7 +46,8 @@ record OutboxProbes(Session session, Function<String, Optional<Duration>> lag) {
   }
 
   /**
-   * Whether the monitor's configuration of an outbox contradicts the registry, by naming another kind of relay or another slot. The registry then takes precedence.
+   * Whether the monitor's configuration of an outbox contradicts the registry, by naming another
+   * kind of relay or another slot. The registry then takes precedence.
    */
   private static boolean isOutdated(OutboxWatch watch, Registered entry) {
     RelayStatus status = entry.status();
@@ -56,7 +57,9 @@ record OutboxProbes(Session session, Function<String, Optional<Duration>> lag) {
   }
 
   /**
-   * Whether a discovered outbox shows any sign of use. A discovered outbox without such a sign is not watched. An unused outbox can exist because the migrations always create the table {@code outbox}, even where only other outboxes are used.
+   * Whether a discovered outbox shows any sign of use. A discovered outbox without such a sign is
+   * not watched. An unused outbox can exist because the migrations always create the table {@code
+   * outbox}, even where only other outboxes are used.
    */
   private static boolean isUsed(OutboxSample outbox) {
     RelayStatus status = Objects.requireNonNull(outbox.status());

@@ -125,8 +125,11 @@ record OutboxTable(String schema, String table) {
   }
 
   /**
-   * Counts the rows whose {@code published_at} is null. With a polling relay, these are the unpublished rows, because the relay sets that column on each row that it publishes. In a write mode that normally leaves no rows, these are the fallback rows, because {@code outbox_write} sets that column on each row that it deletes at once. In both cases, every such row is waiting. The rows are read
-   * oldest first, because the age of the oldest row matters most.
+   * Counts the rows whose {@code published_at} is null. With a polling relay, these are the
+   * unpublished rows, because the relay sets that column on each row that it publishes. In a write
+   * mode that normally leaves no rows, these are the fallback rows, because {@code outbox_write}
+   * sets that column on each row that it deletes at once. In both cases, every such row is waiting.
+   * The rows are read oldest first, because the age of the oldest row matters most.
    *
    * @param status the outbox's row in {@code outbox_status}; null if no registry lists the outbox
    */
@@ -144,8 +147,9 @@ record OutboxTable(String schema, String table) {
 
   /**
    * Reads the rows that wait for a slot's consumer. With CDC, {@code published_at} is set only some
-   * time after a row was published, so a null in that column does not prove that the row is waiting. Such a row therefore counts only if it is no older than {@code lag}, the age of the WAL that
-   * the slot has not confirmed.
+   * time after a row was published, so a null in that column does not prove that the row is
+   * waiting. Such a row therefore counts only if it is no older than {@code lag}, the age of the
+   * WAL that the slot has not confirmed.
    */
   Reading<WaitingRows> behindSlot(Session session, Duration lag) {
     return session.ask(open -> waiting(open, Long.MIN_VALUE, lag, "DESC"), PRIVILEGES);

@@ -28,7 +28,11 @@ final class RegistryProbe {
   /**
    * Finds the schemas that contain an outbox installation or an inbox.
    *
-   * <p>The query recognizes those schemas by the names of their functions and tables. Any role can create objects with these names, and reading such an object must not run that role's code with the monitor's privileges. The query therefore accepts {@code outbox_read_status} only if it is a security definer function, which runs as its owner. It accepts {@code inbox_parked} only if it is a table without row security, because reading such a table runs no code.
+   * <p>The query recognizes those schemas by the names of their functions and tables. Any role can
+   * create objects with these names, and reading such an object must not run that role's code with
+   * the monitor's privileges. The query therefore accepts {@code outbox_read_status} only if it is
+   * a security definer function, which runs as its owner. It accepts {@code inbox_parked} only if
+   * it is a table without row security, because reading such a table runs no code.
    */
   private static final String SCHEMAS =
       """
@@ -162,7 +166,11 @@ final class RegistryProbe {
             row.instances("instances"),
             home.roleSuffix(),
             row.has("unfinished_check") ? row.textOrNull("unfinished_check") : null);
-    // Decide whether to watch the outbox as CDC or as polled. If the relay is listed as "cdc" or "polling", that decides. Otherwise it is listed as "switching" or "unknown". The outbox then counts as CDC if its table is in the publication, and either its slot exists or its relay is "unknown". In the remaining cases, its rows are assumed to wait in the table, as with polling.
+    // Decide whether to watch the outbox as CDC or as polled. If the relay is listed as "cdc" or
+    // "polling", that decides. Otherwise it is listed as "switching" or "unknown". The outbox then
+    // counts as CDC if its table is in the publication, and either its slot exists or its relay is
+    // "unknown". In the remaining cases, its rows are assumed to wait in the table, as with
+    // polling.
     boolean cdc =
         status.isCdc()
             || (!status.isPolling()

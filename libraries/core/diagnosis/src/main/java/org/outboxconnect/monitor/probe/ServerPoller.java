@@ -29,8 +29,9 @@ import org.outboxconnect.monitor.watch.ServerAccess;
  * Polls one server over one connection. It connects on demand and reconnects after an error, but it
  * does not resume polling while the backend of the broken connection still exists on the server.
  *
- * <p>Only one thread at a time may use a poller. If a poll is due while the previous poll is still running, it is skipped, never queued. The driver limits
- * connecting to five seconds, and {@link #DEADLINE} limits the rest of a poll.
+ * <p>Only one thread at a time may use a poller. If a poll is due while the previous poll is still
+ * running, it is skipped, never queued. The driver limits connecting to five seconds, and {@link
+ * #DEADLINE} limits the rest of a poll.
  */
 public final class ServerPoller implements AutoCloseable {
 
@@ -70,7 +71,8 @@ public final class ServerPoller implements AutoCloseable {
    * @param server what to poll
    * @param outboxes the outboxes in the database of that URL
    * @param clock says when a sample was taken
-   * @param walDirectoryInterval the time between two measurements of the WAL directory's size. The polls in between report the last measured size
+   * @param walDirectoryInterval the time between two measurements of the WAL directory's size. The
+   *     polls in between report the last measured size
    */
   public ServerPoller(
       ServerAccess server,
@@ -98,7 +100,8 @@ public final class ServerPoller implements AutoCloseable {
    * Polls once. A poll consists of several queries, called probes. A failed probe does not affect
    * the others, but there is no sample if the slots cannot be read.
    *
-   * @param lags provides the age of the WAL that a slot has not confirmed. That age decides which rows of an outbox count as waiting for the slot's consumer
+   * @param lags provides the age of the WAL that a slot has not confirmed. That age decides which
+   *     rows of an outbox count as waiting for the slot's consumer
    */
   public Reading<ServerSample> poll(LagSource lags) {
     if (server.isStore()) {
@@ -122,7 +125,8 @@ public final class ServerPoller implements AutoCloseable {
    *
    * @param prefix the message's prefix
    * @param text its content
-   * @return the message's LSN. The reading has no value on a standby, or if the last poll lost the connection
+   * @return the message's LSN. The reading has no value on a standby, or if the last poll lost the
+   *     connection
    */
   public Reading<Lsn> emit(String prefix, String text) {
     Session current = session;
@@ -147,7 +151,9 @@ public final class ServerPoller implements AutoCloseable {
   }
 
   /**
-   * Runs {@code work}, and aborts the connection if the work exceeds the deadline, whatever it is waiting for. A statement's own timeouts are not enough, because the server enforces them. This deadline also works if the server no longer responds.
+   * Runs {@code work}, and aborts the connection if the work exceeds the deadline, whatever it is
+   * waiting for. A statement's own timeouts are not enough, because the server enforces them. This
+   * deadline also works if the server no longer responds.
    */
   private <T> Reading<T> withinDeadline(Session current, Probe<Reading<T>> work) {
     AtomicBoolean passed = new AtomicBoolean();

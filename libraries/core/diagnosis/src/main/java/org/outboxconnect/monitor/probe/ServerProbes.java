@@ -63,7 +63,8 @@ final class ServerProbes {
   /**
    * Reads whether commits wait for synchronous standbys. There are two signs of this: too few
    * standbys are streaming, or a COMMIT has taken ten seconds and is waiting for a standby. The
-   * second sign detects a standby that is connected but stuck. It also detects waiting commits of the services, even if the settings of the monitor's own role would not make a commit wait.
+   * second sign detects a standby that is connected but stuck. It also detects waiting commits of
+   * the services, even if the settings of the monitor's own role would not make a commit wait.
    */
   static boolean lacksStandbys(Session session) throws SQLException {
     return SynchronousStandbys.lacking(session.connection()).isPresent()
@@ -143,7 +144,8 @@ final class ServerProbes {
   }
 
   /**
-   * Runs a query about open transactions. The query must return one row with the oldest transaction and the total count, or no row if no transaction is open.
+   * Runs a query about open transactions. The query must return one row with the oldest transaction
+   * and the total count, or no row if no transaction is open.
    */
   private static OpenTransactions transactions(Session session, String query) throws SQLException {
     List<OpenTransactions> found =
@@ -208,8 +210,10 @@ final class ServerProbes {
 
   /**
    * Writes a transactional logical decoding message, which even a read-only session may do. Returns
-   * the LSN of the message rather than that of the commit, because a connector that has processed the message may confirm a position that is still before the end of the message's transaction. The commit does not wait for a
-   * synchronous standby, so that a missing standby does not stall the poll.
+   * the LSN of the message rather than that of the commit, because a connector that has processed
+   * the message may confirm a position that is still before the end of the message's transaction.
+   * The commit does not wait for a synchronous standby, so that a missing standby does not stall
+   * the poll.
    */
   static Lsn emit(Session session, String prefix, String text) throws SQLException {
     return session.one(

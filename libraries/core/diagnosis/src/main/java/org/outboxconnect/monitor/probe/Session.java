@@ -11,7 +11,10 @@ import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
 import org.postgresql.PGConnection;
 
-/** One of the monitor's connections to a PostgreSQL server. The connection is in auto-commit mode, so no transaction outlives a statement. */
+/**
+ * One of the monitor's connections to a PostgreSQL server. The connection is in auto-commit mode,
+ * so no transaction outlives a statement.
+ */
 final class Session implements AutoCloseable {
 
   private static final String WHO =
@@ -44,7 +47,10 @@ final class Session implements AutoCloseable {
     T read(Row row) throws SQLException;
   }
 
-  /** Creates a session that owns the given connection. If the server's version cannot be read, this method closes the connection. */
+  /**
+   * Creates a session that owns the given connection. If the server's version cannot be read, this
+   * method closes the connection.
+   */
   static Session on(Connection connection, SessionSettings settings) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(WHO);
         ResultSet result = statement.executeQuery()) {
@@ -75,7 +81,8 @@ final class Session implements AutoCloseable {
   }
 
   /**
-   * Runs a {@link Probe}, which is one query. The returned {@link Reading} holds either the query's result or the reason for its failure, so a failure does not throw an exception.
+   * Runs a {@link Probe}, which is one query. The returned {@link Reading} holds either the query's
+   * result or the reason for its failure, so a failure does not throw an exception.
    */
   <T> Reading<T> ask(Probe<T> probe) {
     return ask(probe, "pg_monitor");

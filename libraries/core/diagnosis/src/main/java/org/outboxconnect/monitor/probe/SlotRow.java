@@ -19,7 +19,8 @@ final class SlotRow {
   private SlotRow() {}
 
   /**
-   * Reads the slot in this row, or returns null if the row has no slot. On a server without slots, the query returns a single such row, which holds only the server's WAL position.
+   * Reads the slot in this row, or returns null if the row has no slot. On a server without slots,
+   * the query returns a single such row, which holds only the server's WAL position.
    */
   static @Nullable SlotSample read(Row row) throws SQLException {
     String name = row.textOrNull("slot_name");

@@ -11,7 +11,8 @@ import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
  * Reads the slots, their walsenders and the server's position in one statement, so that the
- * distances between them are consistent. The statement works on a primary and on a standby, and needs no privilege. Without {@code pg_read_all_stats}, however, the server hides the walsenders.
+ * distances between them are consistent. The statement works on a primary and on a standby, and
+ * needs no privilege. Without {@code pg_read_all_stats}, however, the server hides the walsenders.
  *
  * <p>The <em>head</em> is the server's end of WAL. On a standby, it is the received or the replayed
  * position, whichever is greater. The received position alone is not enough, because it is unknown

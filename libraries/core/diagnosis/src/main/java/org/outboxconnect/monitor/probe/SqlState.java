@@ -31,7 +31,10 @@ final class SqlState {
     return reading(failure);
   }
 
-  /** Converts a failure outside a probe, such as a failed login, to a {@link Reading} that has no value and states the reason. */
+  /**
+   * Converts a failure outside a probe, such as a failed login, to a {@link Reading} that has no
+   * value and states the reason.
+   */
   static <T> Reading<T> reading(SQLException failure) {
     boolean late = TIMEOUTS.contains(of(failure)) || Causes.isTimeout(failure);
     return Reading.unknown(late ? Reason.TIMED_OUT : Reason.FAILED, describe(failure));
@@ -44,7 +47,9 @@ final class SqlState {
   }
 
   /**
-   * Returns a fixed text instead of a message that contains a JDBC URL, so that no secret is revealed. If the driver cannot use a URL, its error message quotes the whole URL, including any secrets in it.
+   * Returns a fixed text instead of a message that contains a JDBC URL, so that no secret is
+   * revealed. If the driver cannot use a URL, its error message quotes the whole URL, including any
+   * secrets in it.
    */
   static String withoutUrl(String text) {
     return text.contains("jdbc:") ? "the driver cannot use the URL" : text;

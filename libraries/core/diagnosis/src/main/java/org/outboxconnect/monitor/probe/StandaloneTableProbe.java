@@ -14,7 +14,9 @@ import org.outboxconnect.monitor.sample.StandaloneTable;
  */
 final class StandaloneTableProbe {
   /**
-   * Finds the tables with the columns of a one-table outbox. The query considers only tables that are listed in a publication or are named {@code outbox}, so that it does not read the columns of every table in the database.
+   * Finds the tables with the columns of a one-table outbox. The query considers only tables that
+   * are listed in a publication or are named {@code outbox}, so that it does not read the columns
+   * of every table in the database.
    */
   private static final String TABLES =
       """
@@ -39,7 +41,8 @@ final class StandaloneTableProbe {
   private record Found(String database, OutboxTable table, List<String> ownPublications) {}
 
   /**
-   * Returns the tables of a one-table setup. The result is empty for a database with the full installation, because the registry describes the outboxes of such a database.
+   * Returns the tables of a one-table setup. The result is empty for a database with the full
+   * installation, because the registry describes the outboxes of such a database.
    */
   List<StandaloneTable> read(Session session, Discovery registry, boolean standby) {
     if (registry.installed() || standby) {

@@ -8,7 +8,9 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
 import org.outboxconnect.monitor.sample.WalDirectory;
 
 /**
- * Measures the size of the WAL directory once per interval, and returns the cached size in between. The size is cached because measuring it costs more than all other queries of a poll. Not thread-safe.
+ * Measures the size of the WAL directory once per interval, and returns the cached size in between.
+ * The size is cached because measuring it costs more than all other queries of a poll. Not
+ * thread-safe.
  */
 final class WalDirectoryCache {
 

@@ -19,7 +19,10 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
  */
 public record Capture(Map<String, String> settings) {
 
-  /** The keys of the connector settings that decide what is captured. None of these settings holds a secret. */
+  /**
+   * The keys of the connector settings that decide what is captured. None of these settings holds a
+   * secret.
+   */
   public static final Set<String> KEYS =
       Set.of(
           "schema.include.list",
@@ -37,7 +40,9 @@ public record Capture(Map<String, String> settings) {
     settings = Map.copyOf(settings);
   }
 
-  /** Selects the settings in {@link #KEYS} from the configuration of a {@code PostgresConnector}. */
+  /**
+   * Selects the settings in {@link #KEYS} from the configuration of a {@code PostgresConnector}.
+   */
   public static Capture of(ConnectorModel model) {
     return new Capture(
         model.settings().entrySet().stream()
@@ -55,7 +60,10 @@ public record Capture(Map<String, String> settings) {
     return settings.getOrDefault("heartbeat.action.query", "").contains("'outbox-heartbeat'");
   }
 
-  /** Returns the setting that prevents the connector from capturing the events of an outbox, as {@code key=value}; empty if there is no such setting. */
+  /**
+   * Returns the setting that prevents the connector from capturing the events of an outbox, as
+   * {@code key=value}; empty if there is no such setting.
+   */
   public Optional<String> excluding(OutboxSample outbox) {
     OutboxWatch watch = outbox.watch();
     String table = watch.schema() + "." + watch.table();

@@ -11,7 +11,9 @@ import org.jspecify.annotations.Nullable;
  * @param connector its name
  * @param state the state of the connector itself, for example {@code RUNNING}
  * @param tasks its tasks
- * @param committed the offset that Connect has stored; null if unknown. The slot's confirmed LSN should not be ahead of this offset. The value is also null if {@code lsn.flush.mode} lets the JDBC driver confirm positions by itself, because the slot may then legitimately be ahead
+ * @param committed the offset that Connect has stored; null if unknown. The slot's confirmed LSN
+ *     should not be ahead of this offset. The value is also null if {@code lsn.flush.mode} lets the
+ *     JDBC driver confirm positions by itself, because the slot may then legitimately be ahead
  * @param rivals other connectors that name the same slot
  * @param capture the settings that decide what Debezium's {@code PostgresConnector} captures; null
  *     for the connectors of Outbox Connect, and if unknown
@@ -37,8 +39,8 @@ public record ConnectSample(
 
   /**
    * The state that the monitor uses instead of {@link #RUNNING} if the task's worker doesn't
-   * answer. This state is needed because, after a worker has left the cluster, Connect still reports its tasks as running until
-   * they are given to another worker.
+   * answer. This state is needed because, after a worker has left the cluster, Connect still
+   * reports its tasks as running until they are given to another worker.
    */
   public static final String UNKNOWN = "UNKNOWN";
 

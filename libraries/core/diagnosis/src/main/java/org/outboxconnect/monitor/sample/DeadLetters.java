@@ -3,7 +3,8 @@ package org.outboxconnect.monitor.sample;
 import java.time.Duration;
 
 /**
- * Summarizes the dead letters of one consumer, which are its rows in the table {@code inbox_parked}.
+ * Summarizes the dead letters of one consumer, which are its rows in the table {@code
+ * inbox_parked}.
  *
  * @param schema the schema of the inbox
  * @param consumer the consumer's name

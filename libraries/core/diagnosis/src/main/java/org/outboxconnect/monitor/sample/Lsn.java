@@ -7,7 +7,10 @@ package org.outboxconnect.monitor.sample;
  */
 public record Lsn(long bytes) implements Comparable<Lsn> {
 
-  /** Rejects a negative value. A real LSN would overflow a {@code long} and become negative only after 8 EiB of WAL. */
+  /**
+   * Rejects a negative value. A real LSN would overflow a {@code long} and become negative only
+   * after 8 EiB of WAL.
+   */
   public Lsn {
     if (bytes < 0) {
       throw new IllegalArgumentException("Expected a non-negative LSN, found " + bytes);

@@ -24,7 +24,10 @@ public record OutboxSample(
     Reading<WaitingRows> waiting,
     @Nullable RelayStatus status) {
 
-  /** The value of {@code waiting} for a one-table setup. The monitor never reads the rows of that setup's table. */
+  /**
+   * The value of {@code waiting} for a one-table setup. The monitor never reads the rows of that
+   * setup's table.
+   */
   public static final Reading<WaitingRows> ROWS_NOT_READ =
       Reading.unknown(Reading.Reason.NOT_APPLICABLE, "the one-table setup marks no rows");
 
@@ -59,7 +62,10 @@ public record OutboxSample(
     return status != null && status.slots().contains(slot) ? status.slots() : List.of(slot);
   }
 
-  /** Returns {@code status} if it contains the delay of the relay that the monitor watches for this outbox. Older connectors do not report their progress, so the result is empty for them. */
+  /**
+   * Returns {@code status} if it contains the delay of the relay that the monitor watches for this
+   * outbox. Older connectors do not report their progress, so the result is empty for them.
+   */
   public Optional<RelayStatus> progress() {
     return Optional.ofNullable(status)
         .filter(known -> known.relayDelay() != null)
@@ -70,11 +76,14 @@ public record OutboxSample(
 
   /**
    * The fallback rows, which stayed in the table because no slot was usable when they were written,
-   * and which no relay publishes by itself. The result is empty if they are unknown. It is also empty with polling and in a one-table setup, which have no fallback rows.
+   * and which no relay publishes by itself. The result is empty if they are unknown. It is also
+   * empty with polling and in a one-table setup, which have no fallback rows.
    */
   public Optional<WaitingRows> kept() {
     return switch (watch.mode()) {
-      // Normally every row without published_at is a fallback row. However, the row of a held event that was written in mode RETAINED has no published_at either. So while events are held, use the count of fallback rows from outbox_status instead.
+      // Normally every row without published_at is a fallback row. However, the row of a held event
+      // that was written in mode RETAINED has no published_at either. So while events are held, use
+      // the count of fallback rows from outbox_status instead.
       case TRANSIENT, WAL_MESSAGE ->
           status != null && status.holdsEvents() ? Optional.of(status.fallback()) : waiting.value();
       case RETAINED, CDC -> Optional.ofNullable(status).map(RelayStatus::fallback);

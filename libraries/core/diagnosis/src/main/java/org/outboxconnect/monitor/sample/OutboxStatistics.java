@@ -1,7 +1,8 @@
 package org.outboxconnect.monitor.sample;
 
 /**
- * PostgreSQL's statistics of an outbox table, including its partitions. They are read without locking the table.
+ * PostgreSQL's statistics of an outbox table, including its partitions. They are read without
+ * locking the table.
  *
  * @param rows the estimated number of rows
  * @param deadRows estimate of row versions that wait for vacuum

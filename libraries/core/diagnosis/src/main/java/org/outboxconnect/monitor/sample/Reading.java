@@ -26,7 +26,8 @@ public sealed interface Reading<T> {
     /** The statement or a lock wait timed out. */
     TIMED_OUT,
     /**
-     * There is nothing to read, for example because no consumer is connected to the slot, the server is a standby, or the probe was not run.
+     * There is nothing to read, for example because no consumer is connected to the slot, the
+     * server is a standby, or the probe was not run.
      */
     NOT_APPLICABLE,
     /** The server answers, but too few replicas confirm its writes. */
@@ -51,13 +52,17 @@ public sealed interface Reading<T> {
    * A reading that has no value.
    *
    * @param reason why the value is missing
-   * @param detail for a missing privilege, the role to grant; for a failed query, the SQLSTATE and the server's error message
+   * @param detail for a missing privilege, the role to grant; for a failed query, the SQLSTATE and
+   *     the server's error message
    * @param isUnreachable whether the server is down, refuses the login or is out of resources
    * @param <T> the type that a value would have
    */
   record Unknown<T>(Reason reason, String detail, boolean isUnreachable) implements Reading<T> {
     /**
-     * Creates a reading without a value, and derives {@code isUnreachable}. The server counts as unreachable after a timeout, or if the detail starts with an SQLSTATE of one of these classes: 08 (connection), 28 (authorization), 3D (unknown database), 53 (insufficient resources) or 57 (operator intervention).
+     * Creates a reading without a value, and derives {@code isUnreachable}. The server counts as
+     * unreachable after a timeout, or if the detail starts with an SQLSTATE of one of these
+     * classes: 08 (connection), 28 (authorization), 3D (unknown database), 53 (insufficient
+     * resources) or 57 (operator intervention).
      */
     public Unknown(Reason reason, String detail) {
       this(
@@ -100,7 +105,9 @@ public sealed interface Reading<T> {
         .isPresent();
   }
 
-  /** Returns a text that explains to the user why the value is missing; empty if there is a value. */
+  /**
+   * Returns a text that explains to the user why the value is missing; empty if there is a value.
+   */
   default String explanation() {
     if (this instanceof Unknown<T> unknown) {
       return isHidden() ? "missing privilege: " + unknown.detail() : unknown.detail();

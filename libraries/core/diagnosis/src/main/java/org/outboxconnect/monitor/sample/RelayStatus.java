@@ -14,20 +14,25 @@ import org.outboxconnect.schema.internal.OutboxProblem;
  * @param slots the slot of each shard
  * @param messages whether writers emit logical decoding messages
  * @param maxEventAge an upper bound on the age of undelivered events; null if unknown
- * @param relayDelay like {@code maxEventAge}, but ignoring fallback rows and parked events. Events that wait behind a parked event still count. Null if unknown
+ * @param relayDelay like {@code maxEventAge}, but ignoring fallback rows and parked events. Events
+ *     that wait behind a parked event still count. Null if unknown
  * @param heartbeatAge the age of the newest heartbeat; null if there is none
  * @param fallback events that stayed in the table because no working slot existed
  * @param parked events that the relay has stopped retrying
  * @param errors the errors that the relay has reported while publishing
  * @param quarantined the number of events quarantined since an operator last acknowledged the
  *     quarantined events
- * @param problem a description of a problem that an operator must fix, with advice; null if there is no such problem
+ * @param problem a description of a problem that an operator must fix, with advice; null if there
+ *     is no such problem
  * @param possibleGap why events may have been lost; null if there is no possible gap
  * @param problemCode the kind of problem; null if there is none, or if the kind is unknown
- * @param instances the polling relays that share this outbox, each with the number of buckets that it holds
+ * @param instances the polling relays that share this outbox, each with the number of buckets that
+ *     it holds
  * @param roleSuffix the suffix of the installation's role names, such as {@code _shop} in {@code
  *     outbox_monitor_shop}; empty if the names have no suffix
- * @param unfinishedCheck the code of a problem, such as {@code rows_missed}, for which the relay is still examining a backlog of rows. The problem is not ruled out yet, but no action is needed. Null if there is no such problem
+ * @param unfinishedCheck the code of a problem, such as {@code rows_missed}, for which the relay is
+ *     still examining a backlog of rows. The problem is not ruled out yet, but no action is needed.
+ *     Null if there is no such problem
  */
 public record RelayStatus(
     String home,
@@ -96,7 +101,8 @@ public record RelayStatus(
   }
 
   /**
-   * Creates the status of an installation that has no roles of its own. It uses the server's shared roles, whose names have no suffix, such as {@code outbox_monitor}.
+   * Creates the status of an installation that has no roles of its own. It uses the server's shared
+   * roles, whose names have no suffix, such as {@code outbox_monitor}.
    */
   public RelayStatus(
       String home,

@@ -31,7 +31,10 @@ public record ServerSample(
     Map<String, ConnectSample> connectors,
     Discovery discovery) {
 
-  /** The values that only a sample of PostgreSQL has: the {@code server_version_num}, such as 180004, and the WAL position. */
+  /**
+   * The values that only a sample of PostgreSQL has: the {@code server_version_num}, such as
+   * 180004, and the WAL position.
+   */
   public record Postgres(int version, ServerPosition position) {}
 
   /** What {@link #version} returns for a database other than PostgreSQL. */
@@ -143,7 +146,10 @@ public record ServerSample(
   }
 
   /**
-   * Assesses whether a standby has usable copies of the outboxes' failover slots, which are the logical slots that PostgreSQL copies to standbys. The argument is the physical slot through which that standby replicates. The assessment uses only this sample, which must be from the primary.
+   * Assesses whether a standby has usable copies of the outboxes' failover slots, which are the
+   * logical slots that PostgreSQL copies to standbys. The argument is the physical slot through
+   * which that standby replicates. The assessment uses only this sample, which must be from the
+   * primary.
    */
   public StandbyCopy copyOn(SlotSample standby) {
     String listed = around.knownSettings().text("synchronized_standby_slots").orElse("");

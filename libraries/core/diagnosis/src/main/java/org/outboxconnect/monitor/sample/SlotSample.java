@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param holds the WAL and row versions that it retains
  * @param wal whether that WAL is at risk
  * @param flags its options for failover and two-phase commit
- * @param sender the walsender that streams the slot to its consumer; a reading without a value ({@code NOT_APPLICABLE}) if the slot is inactive
+ * @param sender the walsender that streams the slot to its consumer; a reading without a value
+ *     ({@code NOT_APPLICABLE}) if the slot is inactive
  */
 public record SlotSample(
     Identity identity, Use use, Holds holds, Wal wal, Flags flags, Reading<WalSender> sender) {
@@ -42,16 +43,20 @@ public record SlotSample(
   /**
    * Whether a slot is active.
    *
-   * @param active whether a process holds the slot. This does not prove that the process consumes any WAL
+   * @param active whether a process holds the slot. This does not prove that the process consumes
+   *     any WAL
    * @param pid that process; null if none
-   * @param inactiveFor how long it has been inactive, as the server reports it; null while the slot is active, and before PostgreSQL 17. A server restart resets this time. For a standby's copy of a slot, the value is the time since the copy was last synchronized.
+   * @param inactiveFor how long it has been inactive, as the server reports it; null while the slot
+   *     is active, and before PostgreSQL 17. A server restart resets this time. For a standby's
+   *     copy of a slot, the value is the time since the copy was last synchronized.
    */
   public record Use(boolean active, @Nullable Integer pid, @Nullable Duration inactiveFor) {}
 
   /**
    * The WAL and row versions that a slot retains.
    *
-   * @param restart the slot's restart_lsn, which is the oldest WAL that the slot needs; null if the slot never reserved WAL, or has lost its WAL
+   * @param restart the slot's restart_lsn, which is the oldest WAL that the slot needs; null if the
+   *     slot never reserved WAL, or has lost its WAL
    * @param confirmed the LSN that its consumer has confirmed; null if physical
    * @param xminAge age of the oldest row version kept, in transactions; null if none
    * @param catalogXminAge age of the oldest catalog row version kept; null if none. A lost slot
@@ -73,7 +78,8 @@ public record SlotSample(
       @Nullable Boolean failoverReplayed) {
 
     /**
-     * Creates an instance whose last three components are null. Those components are needed only to check whether a standby has a copy of a failover slot.
+     * Creates an instance whose last three components are null. Those components are needed only to
+     * check whether a standby has a copy of a failover slot.
      */
     public Holds(
         @Nullable Lsn restart,
@@ -128,7 +134,9 @@ public record SlotSample(
   }
 
   /**
-   * Returns the oldest LSN that the server retains for this slot; null if the slot retains no WAL. The restart_lsn alone would be misleading, because a slot that was invalidated for idleness still shows a restart_lsn but retains no WAL.
+   * Returns the oldest LSN that the server retains for this slot; null if the slot retains no WAL.
+   * The restart_lsn alone would be misleading, because a slot that was invalidated for idleness
+   * still shows a restart_lsn but retains no WAL.
    */
   public @Nullable Lsn keptFrom() {
     return isLost() ? null : holds.restart();

@@ -4,11 +4,13 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decoding statistics of one logical slot, counted since the slot was created. If the counters decrease without a server restart, the slot was dropped and recreated under the same name.
+ * Decoding statistics of one logical slot, counted since the slot was created. If the counters
+ * decrease without a server restart, the slot was dropped and recreated under the same name.
  *
  * @param spilledTransactions transactions that were too large for memory
  * @param spilledBytes bytes written to disk for them; rises while such a transaction is still open
- * @param streamedBytes bytes that were streamed to the consumer while their transaction was still open
+ * @param streamedBytes bytes that were streamed to the consumer while their transaction was still
+ *     open
  * @param totalTransactions transactions decoded and handed to the plugin
  * @param totalBytes the size of those transactions
  * @param reset when the statistics were reset manually; null if never

@@ -35,7 +35,10 @@ public record StandaloneTable(
     return outbox.schema().equals(schema) && outbox.table().equals(table);
   }
 
-  /** Describes this table as a one-table outbox whose events are read through the given slot and publication. */
+  /**
+   * Describes this table as a one-table outbox whose events are read through the given slot and
+   * publication.
+   */
   public OutboxSample relayedBy(String slot, String publication) {
     return new OutboxSample(
         new OutboxWatch(schema, table, OutboxMode.ONE_TABLE, slot, publication),

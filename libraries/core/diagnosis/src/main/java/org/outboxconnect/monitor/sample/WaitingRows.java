@@ -12,7 +12,10 @@ import java.time.Duration;
  */
 public record WaitingRows(long count, Duration oldest, boolean estimated) {
 
-  /** The maximum number of rows that the monitor counts. Counting stops at this number, so that the monitor stays cheap when the backlog is large. */
+  /**
+   * The maximum number of rows that the monitor counts. Counting stops at this number, so that the
+   * monitor stays cheap when the backlog is large.
+   */
   public static final int LIMIT = 10_001;
 
   /** No row waits. */

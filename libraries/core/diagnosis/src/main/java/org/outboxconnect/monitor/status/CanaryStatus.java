@@ -11,8 +11,10 @@ import org.jspecify.annotations.Nullable;
  * @param server name of the server
  * @param slot its slot
  * @param written when the newest message was written; null before the first one
- * @param confirmedAfter how long the slot's consumer took to confirm the newest confirmed message; null until a message has been confirmed
- * @param waiting how long the oldest unconfirmed message has waited; zero if all messages are confirmed
+ * @param confirmedAfter how long the slot's consumer took to confirm the newest confirmed message;
+ *     null until a message has been confirmed
+ * @param waiting how long the oldest unconfirmed message has waited; zero if all messages are
+ *     confirmed
  * @param arrivedAfter the delivery time of the newest message that was seen in Kafka; null if no
  *     message was seen there
  * @param arrivalWaiting the age of the oldest message that has not been seen in Kafka; zero if

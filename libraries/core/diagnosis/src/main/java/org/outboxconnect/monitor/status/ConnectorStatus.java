@@ -26,7 +26,8 @@ public record ConnectorStatus(
     @Nullable String absentAt) {
 
   /**
-   * The placeholder for a connector name that is not known. If the monitor has a problem with finding the connectors of a cluster, it reports that problem in a status with this name.
+   * The placeholder for a connector name that is not known. If the monitor has a problem with
+   * finding the connectors of a cluster, it reports that problem in a status with this name.
    */
   public static final String UNIDENTIFIED = "(unidentified)";
 

@@ -12,12 +12,17 @@ import org.outboxconnect.monitor.sample.ServerIdentity;
 import org.outboxconnect.monitor.verdict.SlotAssessment;
 
 /**
- * Removes duplicate reports about a slot, so that each slot is shown once. Slots belong to the whole server, so if the monitor
- * polls several databases of one server, each poll reports the same slots.
+ * Removes duplicate reports about a slot, so that each slot is shown once. Slots belong to the
+ * whole server, so if the monitor polls several databases of one server, each poll reports the same
+ * slots.
  */
 final class DistinctSlots {
 
-  /** Ranks the reports about one slot. The first criterion is that the report is not stale. The second is that the polled database has an outbox that uses the slot. The third is that the slot is expected to exist. In a tie, the report of the first configured server wins. */
+  /**
+   * Ranks the reports about one slot. The first criterion is that the report is not stale. The
+   * second is that the polled database has an outbox that uses the slot. The third is that the slot
+   * is expected to exist. In a tie, the report of the first configured server wins.
+   */
   private static final Comparator<SlotStatus> RELEVANCE =
       Comparator.comparing((SlotStatus slot) -> !slot.stale())
           .thenComparing(

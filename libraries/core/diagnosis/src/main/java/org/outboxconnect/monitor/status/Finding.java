@@ -27,7 +27,10 @@ public record Finding(
   }
 
   /**
-   * The finding's name in output. A finding about a slot normally has the label of its verdict, such as {@code slot_missing}. Two groups of findings have the label of their {@link #kind} instead: those that are not about a slot, and those about how close a slot is to its WAL limit (its headroom).
+   * The finding's name in output. A finding about a slot normally has the label of its verdict,
+   * such as {@code slot_missing}. Two groups of findings have the label of their {@link #kind}
+   * instead: those that are not about a slot, and those about how close a slot is to its WAL limit
+   * (its headroom).
    */
   public String name() {
     return slot == null || kind().isAboutHeadroom() ? kind().label() : kind().verdict().label();

@@ -15,7 +15,10 @@ import org.outboxconnect.monitor.verdict.FindingKind;
 import org.outboxconnect.monitor.verdict.ServerRules;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
-/** Collects the findings about all outboxes, slots, connectors and servers in a {@link MonitorStatus}. */
+/**
+ * Collects the findings about all outboxes, slots, connectors and servers in a {@link
+ * MonitorStatus}.
+ */
 final class Findings {
 
   private final MonitorStatus status;

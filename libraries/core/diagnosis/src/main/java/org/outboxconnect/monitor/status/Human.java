@@ -3,7 +3,10 @@ package org.outboxconnect.monitor.status;
 import java.time.Duration;
 import java.util.Locale;
 
-/** Formats numbers for people to read, in the same way in all of the monitor's outputs. The numbers are rounded, have units, and do not depend on the locale. */
+/**
+ * Formats numbers for people to read, in the same way in all of the monitor's outputs. The numbers
+ * are rounded, have units, and do not depend on the locale.
+ */
 public final class Human {
 
   private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};

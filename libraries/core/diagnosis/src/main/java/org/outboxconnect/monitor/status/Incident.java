@@ -14,7 +14,8 @@ import org.outboxconnect.monitor.verdict.Severity;
 /**
  * A finding together with the other findings that it causes.
  *
- * @param cause the finding that explains the others. Its severity is raised to the highest severity of any finding in the incident.
+ * @param cause the finding that explains the others. Its severity is raised to the highest severity
+ *     of any finding in the incident.
  */
 public record Incident(Finding cause, List<Finding> effects) {
 
@@ -38,7 +39,9 @@ public record Incident(Finding cause, List<Finding> effects) {
   }
 
   /**
-   * Returns a copy of the given finding, in which the recommended actions are replaced by those of the incident's cause. All alerts of one incident thus give the operator the same advice. If any finding of the incident recommends {@code outboxctl spill}, that action is included too,
+   * Returns a copy of the given finding, in which the recommended actions are replaced by those of
+   * the incident's cause. All alerts of one incident thus give the operator the same advice. If any
+   * finding of the incident recommends {@code outboxctl spill}, that action is included too,
    * because a spill helps regardless of why the slot has stalled.
    */
   static Finding advised(Finding finding, List<Finding> all, MonitorStatus status) {
@@ -96,7 +99,9 @@ public record Incident(Finding cause, List<Finding> effects) {
   }
 
   /**
-   * Identifies the relays that a finding is about, by the names of their slots. A polling relay has no slot. It is identified by the empty string if the database has only one polled outbox, and by the name of its outbox if there are several.
+   * Identifies the relays that a finding is about, by the names of their slots. A polling relay has
+   * no slot. It is identified by the empty string if the database has only one polled outbox, and
+   * by the name of its outbox if there are several.
    */
   private static List<String> relays(Finding finding, MonitorStatus status) {
     Subject subject = finding.subject();

@@ -10,11 +10,14 @@ import org.outboxconnect.monitor.verdict.Commands;
 import org.outboxconnect.monitor.verdict.SlotAssessment;
 
 /**
- * The result of one successful poll of a server by the monitor. It contains the data that was read, and what the monitor has concluded about each slot and outbox. Immutable.
+ * The result of one successful poll of a server by the monitor. It contains the data that was read,
+ * and what the monitor has concluded about each slot and outbox. Immutable.
  *
- * @param sample the data that the poll has read, without the slots that the monitor is configured to ignore
+ * @param sample the data that the poll has read, without the slots that the monitor is configured
+ *     to ignore
  * @param slots the assessment of each slot, including the expected slots that do not exist
- * @param trends each slot's measurements of the last half hour, such as its retained WAL. The key is the slot's name, and each list begins with the oldest measurement.
+ * @param trends each slot's measurements of the last half hour, such as its retained WAL. The key
+ *     is the slot's name, and each list begins with the oldest measurement.
  * @param outboxes the status of each outbox of the database
  * @param writtenBytes WAL written while the monitor was polling; resets when the monitor restarts
  * @param took how long the poll took

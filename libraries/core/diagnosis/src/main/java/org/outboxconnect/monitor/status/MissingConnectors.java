@@ -13,7 +13,9 @@ import org.outboxconnect.monitor.sample.RelayStatus;
 import org.outboxconnect.monitor.verdict.ConnectorRules;
 
 /**
- * Reports connectors that are missing. A slot or a polled outbox is reported if nothing reads it, and if its connector does not exist in Kafka Connect. The second condition is not enough on its own, because the monitor may just have been given a wrong connector name.
+ * Reports connectors that are missing. A slot or a polled outbox is reported if nothing reads it,
+ * and if its connector does not exist in Kafka Connect. The second condition is not enough on its
+ * own, because the monitor may just have been given a wrong connector name.
  */
 final class MissingConnectors {
 
@@ -35,7 +37,10 @@ final class MissingConnectors {
     return List.copyOf(findings.values());
   }
 
-  /** Whether one of this class's findings reports the connector as missing, which explains why the connector's state cannot be read. */
+  /**
+   * Whether one of this class's findings reports the connector as missing, which explains why the
+   * connector's state cannot be read.
+   */
   boolean explains(ConnectorStatus connector) {
     return reported.contains(connector);
   }
@@ -62,7 +67,10 @@ final class MissingConnectors {
   }
 
   /**
-   * Returns the missing connector that should read the slot. If {@code slot} is null, it returns the missing polling connector. The candidates are the server's monitored connectors that have this slot, and those whose slot and state are both unknown. The result is empty unless Kafka Connect has reported that none of the candidates exists.
+   * Returns the missing connector that should read the slot. If {@code slot} is null, it returns
+   * the missing polling connector. The candidates are the server's monitored connectors that have
+   * this slot, and those whose slot and state are both unknown. The result is empty unless Kafka
+   * Connect has reported that none of the candidates exists.
    */
   private Optional<ConnectorStatus> absent(String server, @Nullable String slot) {
     List<ConnectorStatus> candidates =

@@ -41,7 +41,9 @@ public record MonitorStatus(
   }
 
   /**
-   * Returns the status of each slot. A slot appears only once, even if the monitor sees it through several databases of the same server. The slot's status is taken from the database whose outbox the slot relays. If there is no such database, the first database is used.
+   * Returns the status of each slot. A slot appears only once, even if the monitor sees it through
+   * several databases of the same server. The slot's status is taken from the database whose outbox
+   * the slot relays. If there is no such database, the first database is used.
    */
   public List<SlotStatus> slots() {
     return DistinctSlots.of(this);
@@ -55,7 +57,10 @@ public record MonitorStatus(
     return Findings.of(this);
   }
 
-  /** Returns the outboxes that each server's last successful poll has found, in the order of the servers. */
+  /**
+   * Returns the outboxes that each server's last successful poll has found, in the order of the
+   * servers.
+   */
   public List<ServerOutbox> outboxes() {
     return servers.stream()
         .flatMap(server -> server.outboxes(server.isStale(at, pollInterval)))

@@ -14,7 +14,8 @@ import org.outboxconnect.monitor.watch.OutboxMode;
  * The state of one outbox.
  *
  * @param sample what the poll found
- * @param oldestUnpublished an upper bound on the age of the outbox's undelivered events; null if unknown. It is only an estimate if the relay does not report how far it has published.
+ * @param oldestUnpublished an upper bound on the age of the outbox's undelivered events; null if
+ *     unknown. It is only an estimate if the relay does not report how far it has published.
  * @param lateness the most severe diagnosis, or a summary of a healthy outbox
  * @param diagnoses everything that is wrong, most severe first
  */
@@ -29,7 +30,10 @@ public record OutboxStatus(
     diagnoses = List.copyOf(diagnoses);
   }
 
-  /** Creates a status whose only diagnosis is derived from {@code lateness}. If the severity of {@code lateness} is OK, the status has no diagnosis. */
+  /**
+   * Creates a status whose only diagnosis is derived from {@code lateness}. If the severity of
+   * {@code lateness} is OK, the status has no diagnosis.
+   */
   public OutboxStatus(
       OutboxSample sample, @Nullable Duration oldestUnpublished, Lateness lateness) {
     this(
@@ -48,7 +52,10 @@ public record OutboxStatus(
                     lateness.actions())));
   }
 
-  /** Whether the outbox has a polling relay, and the monitor could not read the age of the outbox's waiting events. */
+  /**
+   * Whether the outbox has a polling relay, and the monitor could not read the age of the outbox's
+   * waiting events.
+   */
   public boolean isUnseen() {
     return oldestUnpublished == null && sample.watch().mode() == OutboxMode.POLLING;
   }

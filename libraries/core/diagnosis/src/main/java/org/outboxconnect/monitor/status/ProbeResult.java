@@ -21,7 +21,8 @@ import org.outboxconnect.monitor.sample.Surroundings;
 public record ProbeResult(String probe, Reading<?> reading) {
 
   /**
-   * Returns the result of each probe of a poll, in a fixed order. A probe that runs once per slot is omitted if the server has no slots, and likewise for outboxes.
+   * Returns the result of each probe of a poll, in a fixed order. A probe that runs once per slot
+   * is omitted if the server has no slots, and likewise for outboxes.
    */
   public static List<ProbeResult> of(Look look) {
     ServerSample sample = look.sample();
@@ -58,7 +59,10 @@ public record ProbeResult(String probe, Reading<?> reading) {
     return success == null ? 2 : success ? 1 : 0;
   }
 
-  /** Whether the probe has read a value. Returns null if the probe does not apply to this server, or if the server's version does not provide the value. */
+  /**
+   * Whether the probe has read a value. Returns null if the probe does not apply to this server, or
+   * if the server's version does not provide the value.
+   */
   public @Nullable Boolean success() {
     Reason why = reading.whyUnknown().orElse(null);
     boolean nothing = why == Reason.NOT_APPLICABLE || why == Reason.NOT_ON_THIS_VERSION;

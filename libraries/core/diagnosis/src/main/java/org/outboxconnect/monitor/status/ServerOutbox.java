@@ -18,7 +18,10 @@ public record ServerOutbox(String server, OutboxStatus outbox, boolean stale) {
     return "%s.%s".formatted(watch.schema(), watch.table());
   }
 
-  /** The severity of the outbox's most severe diagnosis, such as a delay of its events. It is OK for a healthy outbox. */
+  /**
+   * The severity of the outbox's most severe diagnosis, such as a delay of its events. It is OK for
+   * a healthy outbox.
+   */
   public Severity severity() {
     return outbox.lateness().severity();
   }

@@ -16,7 +16,8 @@ import org.outboxconnect.monitor.sample.Reading;
  * @param lastAttempt when the newest poll began; null before the first one
  * @param polls polls since the monitor started
  * @param failedPolls how many of those polls failed
- * @param events recent changes of the server itself (see {@link Event}), oldest first; at most {@link #MOST_EVENTS}
+ * @param events recent changes of the server itself (see {@link Event}), oldest first; at most
+ *     {@link #MOST_EVENTS}
  */
 public record ServerStatus(
     String server,
@@ -39,7 +40,8 @@ public record ServerStatus(
   }
 
   /**
-   * Something that has happened to the server itself, such as a change from standby to primary. It is neither an outbox event nor a fault of a slot.
+   * Something that has happened to the server itself, such as a change from standby to primary. It
+   * is neither an outbox event nor a fault of a slot.
    *
    * @param at when it was seen
    * @param kind a word in lower case, for example {@code role_changed}

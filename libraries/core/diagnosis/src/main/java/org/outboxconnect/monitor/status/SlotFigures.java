@@ -9,14 +9,20 @@ import org.outboxconnect.monitor.verdict.Absence;
 
 /**
  * The figures that the monitor shows for one slot. A figure is null if it is unknown or the slot
- * does not exist. A lost slot, which is a slot that PostgreSQL has invalidated, counts as retaining nothing, even if {@code pg_replication_slots} still shows positions for it.
+ * does not exist. A lost slot, which is a slot that PostgreSQL has invalidated, counts as retaining
+ * nothing, even if {@code pg_replication_slots} still shows positions for it.
  *
  * @param retainedBytes WAL that the server keeps for the slot
- * @param confirmedLagBytes WAL that is available for decoding, and that the slot's reader has not confirmed yet
- * @param pinnedBytes WAL that the slot's reader has confirmed, but that the server keeps because a transaction that began in that WAL is still open
+ * @param confirmedLagBytes WAL that is available for decoding, and that the slot's reader has not
+ *     confirmed yet
+ * @param pinnedBytes WAL that the slot's reader has confirmed, but that the server keeps because a
+ *     transaction that began in that WAL is still open
  * @param safeBytes how much more WAL can be written before the server may remove what the slot
  *     needs; negative once the server may remove that WAL
- * @param silence the time since the slot's reader last sent a status update on its replication connection. The server computes this time from the reader's timestamp, so it includes the skew between their clocks. If the monitor itself has seen no new update for longer, that longer time is used
+ * @param silence the time since the slot's reader last sent a status update on its replication
+ *     connection. The server computes this time from the reader's timestamp, so it includes the
+ *     skew between their clocks. If the monitor itself has seen no new update for longer, that
+ *     longer time is used
  * @param inactive how long the slot has been inactive, according to the server or the monitor
  * @param catalogXminAge the age, in transactions, of the oldest catalog row version that the slot
  *     retains

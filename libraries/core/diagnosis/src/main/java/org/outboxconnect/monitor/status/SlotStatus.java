@@ -10,7 +10,8 @@ import org.outboxconnect.monitor.verdict.SlotAssessment;
  * @param server name of the configured server that reported it
  * @param look the result of the monitor's poll that this status comes from
  * @param assessment what the monitor has concluded about the slot from that poll
- * @param trend the slot's measurements of the last half hour, such as its retained WAL, oldest first; empty if the slot does not exist
+ * @param trend the slot's measurements of the last half hour, such as its retained WAL, oldest
+ *     first; empty if the slot does not exist
  * @param stale whether the poll is too old to rely on
  */
 public record SlotStatus(

@@ -5,7 +5,8 @@ package org.outboxconnect.monitor.status;
  *
  * @param server the name of the configured server
  * @param type what kind of thing it is
- * @param schema the schema of an outbox or of a consumer's inbox; empty for the other types of subject
+ * @param schema the schema of an outbox or of a consumer's inbox; empty for the other types of
+ *     subject
  * @param name its name
  */
 public record Subject(String server, Type type, String schema, String name) {

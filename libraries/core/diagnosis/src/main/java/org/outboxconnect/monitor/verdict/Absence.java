@@ -7,7 +7,12 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.WalSender;
 
 /**
- * How long a slot's consumer, which is the connector or standby that reads the slot, has been silent or disconnected. The server reports these times exactly, but with three limitations. The times start over when the server restarts. The time of an inactive slot is reported only from PostgreSQL 17. And the time of a status update comes from the consumer's clock. The monitor therefore also measures both times across its own polls, which gives a lower bound. If the monitor's time is longer than the server's, the monitor's time is used.
+ * How long a slot's consumer, which is the connector or standby that reads the slot, has been
+ * silent or disconnected. The server reports these times exactly, but with three limitations. The
+ * times start over when the server restarts. The time of an inactive slot is reported only from
+ * PostgreSQL 17. And the time of a status update comes from the consumer's clock. The monitor
+ * therefore also measures both times across its own polls, which gives a lower bound. If the
+ * monitor's time is longer than the server's, the monitor's time is used.
  *
  * @param silence time since the consumer's last status update; null if no consumer is connected, or
  *     if the monitor cannot see the walsender process that serves the consumer
@@ -33,7 +38,9 @@ public record Absence(@Nullable Duration silence, @Nullable Duration inactive) {
   }
 
   /**
-   * How long the slot has been inactive. A slot that a standby syncs from the primary never has a consumer, so the monitor always sees it as inactive. For such a slot, only the time that the server reports is used.
+   * How long the slot has been inactive. A slot that a standby syncs from the primary never has a
+   * consumer, so the monitor always sees it as inactive. For such a slot, only the time that the
+   * server reports is used.
    */
   static @Nullable Duration inactive(SlotSample slot, SlotHistory moves) {
     Duration told = slot.use().inactiveFor();

@@ -16,10 +16,13 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.watch.Expectations;
 
 /**
- * Assesses the slots of a server from a sample, which is the data of one poll by the monitor. This class keeps no state, and takes the earlier polls from a {@link ServerHistory}. The caller must add the sample to that history first.
+ * Assesses the slots of a server from a sample, which is the data of one poll by the monitor. This
+ * class keeps no state, and takes the earlier polls from a {@link ServerHistory}. The caller must
+ * add the sample to that history first.
  *
  * @param expectations the slots that should exist on the server
- * @param limits the limits on a slot that have to be configured because the server cannot report them, such as the size of the WAL volume
+ * @param limits the limits on a slot that have to be configured because the server cannot report
+ *     them, such as the size of the WAL volume
  * @param thresholds the thresholds of the rules
  * @param commands formats the commands that findings recommend, with the address of the server's
  *     database
@@ -102,7 +105,9 @@ public record Assessor(
   }
 
   /**
-   * Whether the slot is failing to catch up. That is the case if {@code restart_lsn} has not advanced for the time {@code window} while the retained WAL grew. It is also the case if the slot retained more WAL throughout that time than in the period before.
+   * Whether the slot is failing to catch up. That is the case if {@code restart_lsn} has not
+   * advanced for the time {@code window} while the retained WAL grew. It is also the case if the
+   * slot retained more WAL throughout that time than in the period before.
    */
   private static boolean isStuck(SlotHistory moves, Duration window) {
     return Situation.reached(moves.flatGrowth(), window) || moves.retainedGrows(window);

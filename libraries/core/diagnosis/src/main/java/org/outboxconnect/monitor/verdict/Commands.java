@@ -33,7 +33,10 @@ public record Commands(String database, @Nullable ConnectSample connector) {
     return new Commands(database, other);
   }
 
-  /** Returns the commands for the database that a slot belongs to. That database can differ from the database to which the monitor is connected. */
+  /**
+   * Returns the commands for the database that a slot belongs to. That database can differ from the
+   * database to which the monitor is connected.
+   */
   public Commands in(@Nullable SlotSample slot) {
     String name = slot == null ? null : slot.identity().database();
     return name == null || database.isEmpty()
@@ -83,7 +86,9 @@ public record Commands(String database, @Nullable ConnectSample connector) {
   }
 
   /**
-   * Returns the {@code --schema} option for this schema name. The result is empty if the name is empty. It is also empty for a database other than PostgreSQL, because such a database has no schemas to choose between.
+   * Returns the {@code --schema} option for this schema name. The result is empty if the name is
+   * empty. It is also empty for a database other than PostgreSQL, because such a database has no
+   * schemas to choose between.
    */
   String inSchema(String name) {
     return name.isEmpty() || StoreUrl.isStoreUrl(database) ? "" : " --schema " + shellWord(name);
@@ -97,8 +102,9 @@ public record Commands(String database, @Nullable ConnectSample connector) {
   }
 
   /**
-   * Formats the {@code outboxctl install} command that recreates a deleted connector. If the connector's name is unknown, the slot's name is used instead, because by default {@code outboxctl install} gives the
-   * connector and the slot the same name.
+   * Formats the {@code outboxctl install} command that recreates a deleted connector. If the
+   * connector's name is unknown, the slot's name is used instead, because by default {@code
+   * outboxctl install} gives the connector and the slot the same name.
    */
   String install(RelayStatus outbox, @Nullable String name, String worker) {
     String known = name != null ? name : outbox.isPolling() ? null : outbox.slots().get(0);

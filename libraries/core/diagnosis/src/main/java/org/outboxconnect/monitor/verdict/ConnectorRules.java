@@ -12,11 +12,15 @@ import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.RelayStatus;
 
-/** The monitor's rules that use what Kafka Connect reports about a connector. They detect faults of the connector itself, and mismatches between the connector and its slot. */
+/**
+ * The monitor's rules that use what Kafka Connect reports about a connector. They detect faults of
+ * the connector itself, and mismatches between the connector and its slot.
+ */
 public final class ConnectorRules {
 
   /**
-   * How long the monitor keeps reporting that events may have been skipped. The finding expires after this time, because the monitor cannot detect whether an operator has resent the events.
+   * How long the monitor keeps reporting that events may have been skipped. The finding expires
+   * after this time, because the monitor cannot detect whether an operator has resent the events.
    */
   private static final Duration REMEMBERED = Duration.ofHours(1);
 
@@ -27,7 +31,10 @@ public final class ConnectorRules {
 
   private ConnectorRules() {}
 
-  /** The path of a connector in Kafka Connect's REST API, with a placeholder for the name if the connector is unknown. */
+  /**
+   * The path of a connector in Kafka Connect's REST API, with a placeholder for the name if the
+   * connector is unknown.
+   */
   public static String path(@Nullable ConnectSample connector) {
     return ConnectorModel.path(connector == null ? "NAME" : connector.connector());
   }
@@ -134,7 +141,11 @@ public final class ConnectorRules {
    * Detects that events may have been skipped, because the slot is ahead of Connect's offsets or
    * was recreated.
    *
-   * <p>A connector confirms to its slot only the offsets that Connect has stored. If the slot is ahead of those offsets, then either the slot was recreated or someone has changed the offsets. That evidence disappears as soon as the connector stores newer offsets. The rule therefore also reports a slot whose decoding statistics have started over, which is then the only sign that the slot was recreated.
+   * <p>A connector confirms to its slot only the offsets that Connect has stored. If the slot is
+   * ahead of those offsets, then either the slot was recreated or someone has changed the offsets.
+   * That evidence disappears as soon as the connector stores newer offsets. The rule therefore also
+   * reports a slot whose decoding statistics have started over, which is then the only sign that
+   * the slot was recreated.
    */
   static Optional<Judgement> gap(Situation now) {
     Duration ahead = now.history().aheadOfConnect();

@@ -9,13 +9,18 @@ import org.outboxconnect.monitor.sample.OutboxSample;
  * How far a relay is behind.
  *
  * @param time the delay, which is either an upper bound or an estimate
- * @param includesFlush whether the delay includes the wait for Kafka Connect's next offset flush. With a worker's default settings, that wait lasts up to a minute, during which the events are already in Kafka.
+ * @param includesFlush whether the delay includes the wait for Kafka Connect's next offset flush.
+ *     With a worker's default settings, that wait lasts up to a minute, during which the events are
+ *     already in Kafka.
  */
 record Delay(Duration time, boolean includesFlush) {
 
   /**
    * Returns the delay that {@code outbox_status} reports, if any. The connectors of Outbox Connect
-   * report their progress as soon as Kafka has acknowledged the events. Debezium's PostgresConnector writes heartbeats but does not report its progress, so its progress shows only when the slot advances. The slot advances only when Kafka Connect flushes its offsets, so that connector's delay includes the wait for the next flush.
+   * report their progress as soon as Kafka has acknowledged the events. Debezium's
+   * PostgresConnector writes heartbeats but does not report its progress, so its progress shows
+   * only when the slot advances. The slot advances only when Kafka Connect flushes its offsets, so
+   * that connector's delay includes the wait for the next flush.
    */
   static Optional<Delay> reported(OutboxSample outbox, Thresholds limits) {
     return outbox

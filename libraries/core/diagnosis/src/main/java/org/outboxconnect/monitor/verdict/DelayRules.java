@@ -17,8 +17,8 @@ record DelayRules(Duration delay, Severity severity, Commands commands) {
       "Start the application that relays the outbox, outboxctl relay, or the connector; if it is running, read its log";
 
   /**
-   * Diagnoses an outbox that is registered for polling, but has no running relay. This needs its own rule, because while no events
-   * are written, the missing relay causes no delay.
+   * Diagnoses an outbox that is registered for polling, but has no running relay. This needs its
+   * own rule, because while no events are written, the missing relay causes no delay.
    */
   static Optional<Diagnosis> noRelay(RelayStatus status) {
     return OutboxRules.when(
@@ -46,7 +46,10 @@ record DelayRules(Duration delay, Severity severity, Commands commands) {
                 "Otherwise fix the cause in its trace, the brokers or the worker's log, then restart it")));
   }
 
-  /** Attributes the delay to a cause that the outbox's status shows, such as parked or held events. The result is empty if the status shows no cause. */
+  /**
+   * Attributes the delay to a cause that the outbox's status shows, such as parked or held events.
+   * The result is empty if the status shows no cause.
+   */
   Optional<Diagnosis> explainedBy(RelayStatus status) {
     if (status.parked().count() > 0) {
       return Optional.of(behindParked(status));
@@ -64,7 +67,9 @@ record DelayRules(Duration delay, Severity severity, Commands commands) {
   }
 
   /**
-   * Diagnoses late events of an outbox that has parked events. The late events may just be waiting behind a parked event, or the relay may have stalled too. The delay does not show which is the case, so the advice covers both.
+   * Diagnoses late events of an outbox that has parked events. The late events may just be waiting
+   * behind a parked event, or the relay may have stalled too. The delay does not show which is the
+   * case, so the advice covers both.
    */
   private Diagnosis behindParked(RelayStatus status) {
     String id = status.parked().oldestId();

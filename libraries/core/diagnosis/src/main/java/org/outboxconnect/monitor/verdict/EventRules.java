@@ -46,7 +46,10 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
     return Optional.of(new Diagnosis(EVENTS_PARKED, severity, cause, repairs(parked.oldestId())));
   }
 
-  /** Returns the steps that an operator should take for a parked event. The event's ID is empty if the database role that has read the outbox's status may not see the ID. */
+  /**
+   * Returns the steps that an operator should take for a parked event. The event's ID is empty if
+   * the database role that has read the outbox's status may not see the ID.
+   */
   private List<String> repairs(String id) {
     String list =
         "List all parked events with %s. If the service of an SMT or a converter is down, discard nothing, because the relay retries by itself"
@@ -70,7 +73,9 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
 
   /**
    * Diagnoses events that the relay holds because it cannot write to their topic. This is reported
-   * as PUBLISH_ERRORS. The other problems in the outbox's status are reported as NEEDS_REPAIR, but that kind does not fit here. The monitor treats NEEDS_REPAIR as the cause of a failed or missing connector, and an unwritable topic explains neither.
+   * as PUBLISH_ERRORS. The other problems in the outbox's status are reported as NEEDS_REPAIR, but
+   * that kind does not fit here. The monitor treats NEEDS_REPAIR as the cause of a failed or
+   * missing connector, and an unwritable topic explains neither.
    */
   private Optional<Diagnosis> topic() {
     OutboxProblem problem =

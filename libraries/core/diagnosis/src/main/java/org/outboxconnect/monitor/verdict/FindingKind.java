@@ -93,7 +93,11 @@ public enum FindingKind {
     this.verdict = verdict;
   }
 
-  /** Returns the default kind of finding for a verdict, which is the first kind declared with that verdict. {@code UNKNOWN} gives {@code STATUS_UNKNOWN}, and the verdicts of a healthy slot give null. */
+  /**
+   * Returns the default kind of finding for a verdict, which is the first kind declared with that
+   * verdict. {@code UNKNOWN} gives {@code STATUS_UNKNOWN}, and the verdicts of a healthy slot give
+   * null.
+   */
   static @Nullable FindingKind of(Verdict verdict) {
     return verdict == Verdict.UNKNOWN
         ? STATUS_UNKNOWN
@@ -123,7 +127,9 @@ public enum FindingKind {
   }
 
   /**
-   * The name of this condition in {@code outboxctl doctor}. The name is the {@link #label} with hyphens instead of underscores. If a release of {@code outboxctl} has already used another name for the condition, that name is kept.
+   * The name of this condition in {@code outboxctl doctor}. The name is the {@link #label} with
+   * hyphens instead of underscores. If a release of {@code outboxctl} has already used another name
+   * for the condition, that name is kept.
    */
   public String rule() {
     return ruleName == null ? label().replace('_', '-') : ruleName;
@@ -145,7 +151,9 @@ public enum FindingKind {
   }
 
   /**
-   * Whether this kind of finding is about a slot's headroom, which is how close the slot is to a limit, such as the limit on the WAL that it may retain. The monitor sends alerts of these kinds only to its log and to webhooks.
+   * Whether this kind of finding is about a slot's headroom, which is how close the slot is to a
+   * limit, such as the limit on the WAL that it may retain. The monitor sends alerts of these kinds
+   * only to its log and to webhooks.
    */
   public boolean isAboutHeadroom() {
     return this == SLOT_UNRESERVED || this == SLOT_EXHAUSTION || this == SLOT_TOO_SMALL;

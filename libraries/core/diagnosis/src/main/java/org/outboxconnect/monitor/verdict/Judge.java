@@ -8,7 +8,10 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Applies the monitor's rules to a slot. Each rule that matches returns a {@link Judgement}, which is a verdict with a severity and advice. This class raises the severity if the slot is forecast to use up its headroom soon. The headroom is the WAL or time that is left until the slot reaches a limit.
+ * Applies the monitor's rules to a slot. Each rule that matches returns a {@link Judgement}, which
+ * is a verdict with a severity and advice. This class raises the severity if the slot is forecast
+ * to use up its headroom soon. The headroom is the WAL or time that is left until the slot reaches
+ * a limit.
  */
 final class Judge {
 
@@ -22,7 +25,10 @@ final class Judge {
           Verdict.FROZEN_CONSUMER,
           Verdict.NO_CONSUMER);
 
-  /** The verdicts for a slot that retains WAL because its connector is stalled or slow. In these cases, {@code outboxctl spill} can release the WAL. */
+  /**
+   * The verdicts for a slot that retains WAL because its connector is stalled or slow. In these
+   * cases, {@code outboxctl spill} can release the WAL.
+   */
   private static final Set<Verdict> STALLED =
       Set.of(Verdict.LAGGING, Verdict.COMMIT_BLOCKED, Verdict.FROZEN_CONSUMER, Verdict.NO_CONSUMER);
 
@@ -76,7 +82,8 @@ final class Judge {
   }
 
   /**
-   * Returns the judgement of the first movement rule that matches. The result is empty for a slot that PostgreSQL has invalidated (a lost slot), because such a slot cannot advance.
+   * Returns the judgement of the first movement rule that matches. The result is empty for a slot
+   * that PostgreSQL has invalidated (a lost slot), because such a slot cannot advance.
    */
   private static Optional<Judgement> movement(Situation now) {
     return now.slot().isLost()

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param actions what to do first, in order; at least three actions if the severity is {@link
  *     Severity#WARNING} or higher
  * @param kind selects the alert and the runbook; null if the slot is healthy
- * @param reason the text of {@code cause} without the part about the impact. Another finding, such as the one about late events, can state its own impact and then quote this text
+ * @param reason the text of {@code cause} without the part about the impact. Another finding, such
+ *     as the one about late events, can state its own impact and then quote this text
  */
 public record Judgement(
     Verdict verdict,
@@ -118,7 +119,9 @@ public record Judgement(
       return bytes == null ? this : count(name + "_bytes", bytes);
     }
 
-    /** Adds a count as evidence. The count is stored as a double, so a count above 2^53 is rounded. */
+    /**
+     * Adds a count as evidence. The count is stored as a double, so a count above 2^53 is rounded.
+     */
     Draft count(String name, long count) {
       return number(name, (double) count);
     }
@@ -144,7 +147,10 @@ public record Judgement(
       return this;
     }
 
-    /** Builds the judgement with these recommended actions. The result is never empty. It is an {@code Optional} only because that is the return type of the rules that call this method. */
+    /**
+     * Builds the judgement with these recommended actions. The result is never empty. It is an
+     * {@code Optional} only because that is the return type of the rules that call this method.
+     */
     Optional<Judgement> doing(String... actions) {
       return Optional.of(
           new Judgement(verdict, severity, evidence, cause, List.of(actions), kind, reason));

@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.sample.OutboxSample;
 
 /**
- * The summary of an outbox's health. If something is wrong, the summary is the outbox's most severe diagnosis. For a healthy outbox, it says how long the events have been waiting.
+ * The summary of an outbox's health. If something is wrong, the summary is the outbox's most severe
+ * diagnosis. For a healthy outbox, it says how long the events have been waiting.
  *
  * @param severity how much it matters
  * @param cause a text that first states the problem's impact and then its likely cause
@@ -22,7 +23,10 @@ public record Lateness(Severity severity, String cause, List<String> actions) {
     actions = List.copyOf(actions);
   }
 
-  /** Summarizes an outbox without considering its slots. {@code oldest} is the age of the oldest undelivered event, or null if that age is unknown. */
+  /**
+   * Summarizes an outbox without considering its slots. {@code oldest} is the age of the oldest
+   * undelivered event, or null if that age is unknown.
+   */
   public static Lateness of(OutboxSample outbox, @Nullable Duration oldest, Thresholds limits) {
     return new OutboxRules(outbox, oldest, List.of(), limits).summary();
   }

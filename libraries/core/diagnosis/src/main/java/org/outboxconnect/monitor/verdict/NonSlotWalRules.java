@@ -14,7 +14,11 @@ import org.outboxconnect.monitor.sample.WalDirectory;
 
 /**
  * Detects WAL growth that no slot causes: the archiver is failing, or the WAL directory is far
- * larger than slots and settings explain. Verdicts describe slots, and none of them fits such growth, so the finding has the verdict {@link Verdict#UNKNOWN}. The finding is reported once per server. It is attached to the slot that retains the most WAL, because an operator would suspect that slot. If any existing slots are listed as expected in the configuration, the slot is chosen from among those.
+ * larger than slots and settings explain. Verdicts describe slots, and none of them fits such
+ * growth, so the finding has the verdict {@link Verdict#UNKNOWN}. The finding is reported once per
+ * server. It is attached to the slot that retains the most WAL, because an operator would suspect
+ * that slot. If any existing slots are listed as expected in the configuration, the slot is chosen
+ * from among those.
  */
 final class NonSlotWalRules {
 
@@ -55,7 +59,10 @@ final class NonSlotWalRules {
         .bytes("unexplained_wal", UnexplainedWal.bytes(sample).orElse(null));
   }
 
-  /** Adds the judgement, which is the result of {@link #judge}, to the assessment of the slot that an operator would suspect. If no slot exists, the assessments are unchanged. */
+  /**
+   * Adds the judgement, which is the result of {@link #judge}, to the assessment of the slot that
+   * an operator would suspect. If no slot exists, the assessments are unchanged.
+   */
   static List<SlotAssessment> attach(Judgement judgement, List<SlotAssessment> slots) {
     Optional<SlotAssessment> blamed =
         slots.stream()

@@ -85,7 +85,10 @@ public record OutboxRules(
     return all;
   }
 
-  /** Returns the outbox's most severe diagnosis. For a healthy outbox, the summary instead says how long its events have been waiting. */
+  /**
+   * Returns the outbox's most severe diagnosis. For a healthy outbox, the summary instead says how
+   * long its events have been waiting.
+   */
   public Lateness summary() {
     return summarize(diagnoses());
   }
@@ -104,7 +107,10 @@ public record OutboxRules(
         : summary();
   }
 
-  /** Returns the first of the given diagnoses as the summary. If the list is empty, the summary says how long the outbox's events have been waiting. */
+  /**
+   * Returns the first of the given diagnoses as the summary. If the list is empty, the summary says
+   * how long the outbox's events have been waiting.
+   */
   public Lateness summarize(List<Diagnosis> diagnoses) {
     Duration oldest = Objects.requireNonNullElse(oldest(), Duration.ZERO);
     String healthy =
@@ -136,7 +142,11 @@ public record OutboxRules(
   }
 
   /**
-   * Returns the longest time for which a slot of this outbox has had no connector. That time serves as an estimate of the delay, so the result is empty if the relay reports its real progress through heartbeats. Normally only the slots that have unconfirmed WAL are considered. In the one-table setup, every slot without a connector is considered, because a single waiting event can be too small to show as lag.
+   * Returns the longest time for which a slot of this outbox has had no connector. That time serves
+   * as an estimate of the delay, so the result is empty if the relay reports its real progress
+   * through heartbeats. Normally only the slots that have unconfirmed WAL are considered. In the
+   * one-table setup, every slot without a connector is considered, because a single waiting event
+   * can be too small to show as lag.
    */
   private Optional<Duration> disconnected() {
     return outbox.progress().isPresent()
@@ -242,7 +252,10 @@ public record OutboxRules(
       return Optional.empty();
     }
 
-    // A polling connector of an older release does not enter itself in the registry, so the database wrongly reports that its outbox lacks a working slot. A problem that calls for slot recovery is therefore ignored if the outbox may have such a connector and its events are on time.
+    // A polling connector of an older release does not enter itself in the registry, so the
+    // database wrongly reports that its outbox lacks a working slot. A problem that calls for slot
+    // recovery is therefore ignored if the outbox may have such a connector and its events are on
+    // time.
     boolean maybePolled =
         outbox.watch().slot() == null && status.relay().equals("unknown") && !late;
     boolean reportedForSlot =

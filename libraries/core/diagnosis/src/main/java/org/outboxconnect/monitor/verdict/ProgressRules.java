@@ -25,7 +25,10 @@ final class ProgressRules {
   private ProgressRules() {}
 
   /**
-   * Detects that PostgreSQL's logical decoding is writing one large transaction to temporary files. PostgreSQL calls that spilling, which is unrelated to {@code outboxctl spill}. The spilled bytes already grow while the transaction is open, so this rule can match before any event is late.
+   * Detects that PostgreSQL's logical decoding is writing one large transaction to temporary files.
+   * PostgreSQL calls that spilling, which is unrelated to {@code outboxctl spill}. The spilled
+   * bytes already grow while the transaction is open, so this rule can match before any event is
+   * late.
    */
   static Optional<Judgement> giantTransaction(Situation now) {
     Duration spilling = now.history().spilling();
@@ -71,8 +74,8 @@ final class ProgressRules {
 
   /**
    * Detects an open write transaction that pins WAL, which means that the slot must retain WAL that
-   * is already confirmed: {@code confirmed_flush_lsn} advances but {@code restart_lsn} does not.
-   * A read-only transaction does not have that effect.
+   * is already confirmed: {@code confirmed_flush_lsn} advances but {@code restart_lsn} does not. A
+   * read-only transaction does not have that effect.
    */
   static Optional<Judgement> transactionPinned(Situation now) {
     Duration flat = now.history().restartFlat();
@@ -118,7 +121,9 @@ final class ProgressRules {
   }
 
   /**
-   * Detects a slot that retains WAL because its outbox is idle. A connector confirms a position only when it has received an event or a heartbeat. If neither arrives, the slot retains all the WAL that is written for other tables.
+   * Detects a slot that retains WAL because its outbox is idle. A connector confirms a position
+   * only when it has received an event or a heartbeat. If neither arrives, the slot retains all the
+   * WAL that is written for other tables.
    */
   static Optional<Judgement> idlePinned(Situation now) {
     if (!now.isLogical()

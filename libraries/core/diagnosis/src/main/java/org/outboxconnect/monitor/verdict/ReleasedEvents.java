@@ -8,7 +8,10 @@ import org.outboxconnect.monitor.sample.OutboxSample;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
- * Suppresses the finding about late events for one of the monitor's polls after parked events were released. Releasing a parked event lets the relay retry it. Such an event is already old, so it would count as late at once. This class gives the relay until the monitor's next poll to publish the event.
+ * Suppresses the finding about late events for one of the monitor's polls after parked events were
+ * released. Releasing a parked event lets the relay retry it. Such an event is already old, so it
+ * would count as late at once. This class gives the relay until the monitor's next poll to publish
+ * the event.
  */
 public final class ReleasedEvents {
 
@@ -18,8 +21,9 @@ public final class ReleasedEvents {
   public ReleasedEvents() {}
 
   /**
-   * Returns the diagnoses that should be reported. The diagnosis about late events is omitted if the previous poll found no late events, and the number of parked events has fallen since that poll. Call this method once for each poll of
-   * an outbox.
+   * Returns the diagnoses that should be reported. The diagnosis about late events is omitted if
+   * the previous poll found no late events, and the number of parked events has fallen since that
+   * poll. Call this method once for each poll of an outbox.
    */
   public List<Diagnosis> without(OutboxSample outbox, List<Diagnosis> diagnoses) {
     Predicate<Diagnosis> late = each -> each.kind() == FindingKind.OLDEST_UNPUBLISHED_TOO_OLD;

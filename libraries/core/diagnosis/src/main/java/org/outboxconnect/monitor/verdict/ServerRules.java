@@ -18,7 +18,11 @@ import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.WalSender;
 
-/** The monitor's rules for problems that concern neither a single slot nor a single outbox. They report a server that is unreachable or partly unreadable, problems with synchronous standbys, and the dead letters of consumers. */
+/**
+ * The monitor's rules for problems that concern neither a single slot nor a single outbox. They
+ * report a server that is unreachable or partly unreadable, problems with synchronous standbys, and
+ * the dead letters of consumers.
+ */
 public final class ServerRules {
 
   private static final String CANNOT_TELL = "Cannot tell whether events are waiting: ";
@@ -42,7 +46,10 @@ public final class ServerRules {
       @Nullable String since, @Nullable Reading<?> failure, boolean isOneTable) {
     if (failure instanceof Reading.Unknown<?> unknown
         && unknown.reason() == Reading.Reason.NOT_REPLICATING) {
-      // The server answers, but its MongoDB replica set has lost its majority. Report that as SERVER_UNREACHABLE anyway, for two reasons. First, that kind of finding pages the person on call. Second, it keeps the server's other alerts firing, which is right because the monitor cannot check at the moment whether their causes are gone.
+      // The server answers, but its MongoDB replica set has lost its majority. Report that as
+      // SERVER_UNREACHABLE anyway, for two reasons. First, that kind of finding pages the person on
+      // call. Second, it keeps the server's other alerts firing, which is right because the monitor
+      // cannot check at the moment whether their causes are gone.
       return Diagnosis.of(
           SERVER_UNREACHABLE,
           Severity.CRITICAL,
@@ -67,7 +74,8 @@ public final class ServerRules {
   /**
    * Reports that the monitor cannot see a database's outboxes or dead letters, and why.
    *
-   * @param isCovered true if the monitor already watches outboxes of this database. Also true if this server is a standby and the monitor watches a primary too.
+   * @param isCovered true if the monitor already watches outboxes of this database. Also true if
+   *     this server is a standby and the monitor watches a primary too.
    * @param seesOutbox whether the monitor watches any outbox on any server
    */
   public static Optional<Diagnosis> unknown(
@@ -153,7 +161,10 @@ public final class ServerRules {
         "To end the wait, " + SynchronousStandbys.BLOCKED_FIX);
   }
 
-  /** Diagnoses the dead letters of one consumer. {@code count} is their number, and {@code age} is the age of the oldest dead letter. Both are already formatted for the message. */
+  /**
+   * Diagnoses the dead letters of one consumer. {@code count} is their number, and {@code age} is
+   * the age of the oldest dead letter. Both are already formatted for the message.
+   */
   public static Diagnosis deadLetters(
       DeadLetters rows, String count, String age, Commands commands) {
     String options = " --consumer " + shellWord(rows.consumer()) + commands.inSchema(rows.schema());

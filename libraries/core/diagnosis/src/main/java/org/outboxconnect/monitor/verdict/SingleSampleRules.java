@@ -9,7 +9,9 @@ import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
- * Diagnoses a slot from one sample, which is the data of a single poll of the server. The monitor's normal rules detect the same problems from a trend over several polls. The rules in this class are for a command that runs only once, and so has no earlier polls.
+ * Diagnoses a slot from one sample, which is the data of a single poll of the server. The monitor's
+ * normal rules detect the same problems from a trend over several polls. The rules in this class
+ * are for a command that runs only once, and so has no earlier polls.
  */
 public final class SingleSampleRules {
 
@@ -72,7 +74,12 @@ public final class SingleSampleRules {
   }
 
   /**
-   * Whether the slot is near the limit of the WAL that it may retain. {@code pinned} is the confirmed WAL that the slot retains for the open transaction, and {@code headroom} is the WAL that can still be written before the limit. The limit is near if {@code pinned} exceeds {@code headroom}. It is also near if {@code pinned} would soon use up the headroom at its average rate of growth. That rate is ignored for a young transaction, because a slot releases WAL in steps, so the rate over a short time means nothing.
+   * Whether the slot is near the limit of the WAL that it may retain. {@code pinned} is the
+   * confirmed WAL that the slot retains for the open transaction, and {@code headroom} is the WAL
+   * that can still be written before the limit. The limit is near if {@code pinned} exceeds {@code
+   * headroom}. It is also near if {@code pinned} would soon use up the headroom at its average rate
+   * of growth. That rate is ignored for a young transaction, because a slot releases WAL in steps,
+   * so the rate over a short time means nothing.
    */
   private static boolean isLimitNear(long pinned, long headroom, Duration age, Thresholds limits) {
     if (pinned > headroom) {

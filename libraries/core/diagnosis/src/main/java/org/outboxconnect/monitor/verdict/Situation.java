@@ -47,7 +47,10 @@ record Situation(
     Expectations expectations,
     Commands commands) {
 
-  /** The size of a WAL segment. Several rules treat lag or retained WAL up to this size as noise, and ignore it. */
+  /**
+   * The size of a WAL segment. Several rules treat lag or retained WAL up to this size as noise,
+   * and ignore it.
+   */
   long segmentBytes() {
     return server.around().knownSettings().segmentBytes();
   }
@@ -72,7 +75,11 @@ record Situation(
     return value != null && value > bytes;
   }
 
-  /** Whether the slot is supposed to exist. That is the case if the monitor's configuration names the slot. It is also the case if the slot is used by an outbox in the registry, or by a one-table setup. */
+  /**
+   * Whether the slot is supposed to exist. That is the case if the monitor's configuration names
+   * the slot. It is also the case if the slot is used by an outbox in the registry, or by a
+   * one-table setup.
+   */
   boolean isExpected() {
     return expectations.slots().contains(slot.name())
         || outboxes().stream().anyMatch(OutboxSample::needsItsSlots);
@@ -107,7 +114,9 @@ record Situation(
     return isLogical() ? "connector" : "standby";
   }
 
-  /** Returns the sentence with which messages describe the impact of a slot that does not advance. */
+  /**
+   * Returns the sentence with which messages describe the impact of a slot that does not advance.
+   */
   String impact() {
     return outboxes().isEmpty() ? "WAL is accumulating" : "Events are not being published";
   }
@@ -125,7 +134,9 @@ record Situation(
   }
 
   /**
-   * Whether the slot was unused, or its connector paused, a short time ago. After a connector resumes, it confirms nothing until its first offset flush. During that time, even WAL that has been unconfirmed for long is not a sign of a fault.
+   * Whether the slot was unused, or its connector paused, a short time ago. After a connector
+   * resumes, it confirms nothing until its first offset flush. During that time, even WAL that has
+   * been unconfirmed for long is not a sign of a fault.
    */
   boolean hasJustResumed() {
     return history.wasHalted(limits.confirmFlat());
@@ -149,7 +160,8 @@ record Situation(
 
   /**
    * Whether a spill may explain that the slot is ahead of Connect's offset. A spill moves the slot
-   * past that offset. If anything else had moved the slot, the outbox's status would report a possible gap. This method therefore returns true only if the status reports no gap.
+   * past that offset. If anything else had moved the slot, the outbox's status would report a
+   * possible gap. This method therefore returns true only if the status reports no gap.
    */
   boolean mayBeSpilled() {
     return cdcOutbox().filter(status -> status.possibleGap() == null).isPresent();
@@ -186,7 +198,10 @@ record Situation(
         && history.silent().compareTo(limits.silentWarning()) < 0;
   }
 
-  /** Whether the slot's walsender process has decoded and sent all available WAL. A remainder of up to one segment is tolerated, because that much can be in flight. */
+  /**
+   * Whether the slot's walsender process has decoded and sent all available WAL. A remainder of up
+   * to one segment is tolerated, because that much can be in flight.
+   */
   boolean isDecoded() {
     return sender()
         .flatMap(sender -> Optional.ofNullable(sender.sent()))
@@ -215,7 +230,10 @@ record Situation(
   }
 
   /**
-   * Returns how long a slot must fail to advance before it counts as stuck. That is normally the threshold {@code trendWindow}. The time is limited to half of the outage budget, but is not reduced below {@code shortestTrend}. The outage budget is how long the slot's reader may be down before the slot reaches its WAL limit.
+   * Returns how long a slot must fail to advance before it counts as stuck. That is normally the
+   * threshold {@code trendWindow}. The time is limited to half of the outage budget, but is not
+   * reduced below {@code shortestTrend}. The outage budget is how long the slot's reader may be
+   * down before the slot reaches its WAL limit.
    */
   static Duration trendWindow(Thresholds limits, Forecast forecast) {
     Double budget = forecast.outageBudgetSeconds();

@@ -14,9 +14,11 @@ import org.outboxconnect.monitor.sample.SlotSample;
  * All that is known about one slot after a poll.
  *
  * @param slot its name
- * @param expected whether the monitor's configuration names the slot, or an outbox uses it. The monitor can warn about a slot that is not expected.
+ * @param expected whether the monitor's configuration names the slot, or an outbox uses it. The
+ *     monitor can warn about a slot that is not expected.
  * @param sample the data that the poll has read about the slot; null if the slot does not exist
- * @param absence how long the slot's consumer, which is the connector or standby that reads it, has been silent or disconnected
+ * @param absence how long the slot's consumer, which is the connector or standby that reads it, has
+ *     been silent or disconnected
  * @param lag age of the WAL that its consumer hasn't confirmed; null if unknown
  * @param headroom how much more WAL the slot can retain; null if the slot isn't there
  * @param forecast how long the headroom will last; null if the slot isn't there

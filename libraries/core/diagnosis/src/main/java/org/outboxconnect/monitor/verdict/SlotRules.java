@@ -11,7 +11,10 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.watch.OutboxMode;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
-/** The monitor's rules that detect faults of a slot or its publication. These rules apply whether or not the slot advances. */
+/**
+ * The monitor's rules that detect faults of a slot or its publication. These rules apply whether or
+ * not the slot advances.
+ */
 final class SlotRules {
 
   /** Advice to drop a slot always includes this warning. */
@@ -21,7 +24,9 @@ final class SlotRules {
   static final String RESTORES_COPIES = ", which reports how many safety copies it restores";
 
   /**
-   * Advises the operator to write only those events again that are missing from a reported gap. {@code outboxctl recover} restores the other events, and an event that is both restored and written again would arrive twice.
+   * Advises the operator to write only those events again that are missing from a reported gap.
+   * {@code outboxctl recover} restores the other events, and an event that is both restored and
+   * written again would arrive twice.
    */
   static final String WRITE_ONLY_THE_GAP =
       "Write events again only if recover reports a possible gap, and only those missing from that gap (docs/operations/slot-recovery.md#what-can-still-be-lost)";
@@ -29,7 +34,9 @@ final class SlotRules {
   private SlotRules() {}
 
   /**
-   * Detects a lost slot, which is a slot that PostgreSQL has invalidated. This needs its own rule, because a lost slot has no WAL positions. A rule that computed the lag from those positions would find the slot healthy.
+   * Detects a lost slot, which is a slot that PostgreSQL has invalidated. This needs its own rule,
+   * because a lost slot has no WAL positions. A rule that computed the lag from those positions
+   * would find the slot healthy.
    */
   static Optional<Judgement> lost(Situation now) {
     if (!now.slot().isLost()) {
@@ -144,7 +151,9 @@ final class SlotRules {
   }
 
   /**
-   * Detects on the primary that a standby has no usable copy of a failover slot, which is a slot that PostgreSQL should sync to the standbys. One possible cause is the leftover slot that {@link #orphaned} detects on the standby.
+   * Detects on the primary that a standby has no usable copy of a failover slot, which is a slot
+   * that PostgreSQL should sync to the standbys. One possible cause is the leftover slot that
+   * {@link #orphaned} detects on the standby.
    */
   static Optional<Judgement> unsynced(Situation now) {
     Duration lasted = now.history().unsynced();

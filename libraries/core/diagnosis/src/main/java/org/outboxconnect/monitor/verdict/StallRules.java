@@ -12,7 +12,10 @@ import org.outboxconnect.monitor.sample.Checkpoint;
 import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.WalSender;
 
-/** The monitor's rules that explain why a slot does not advance at all. In this class, a consumer is the connector or standby that reads the slot. */
+/**
+ * The monitor's rules that explain why a slot does not advance at all. In this class, a consumer is
+ * the connector or standby that reads the slot.
+ */
 final class StallRules {
 
   /**
@@ -24,7 +27,11 @@ final class StallRules {
   private StallRules() {}
 
   /**
-   * Detects a consumer that has stopped sending status updates. The slot stays active until {@code wal_sender_timeout} closes the connection. The rule keeps matching after that, because closing the connection does not unfreeze the consumer. The finding is critical if checkpoints have stalled too. Checkpoints stall when the active slot has reached the limit of the WAL that it may retain, because PostgreSQL's checkpointer then waits for the slot.
+   * Detects a consumer that has stopped sending status updates. The slot stays active until {@code
+   * wal_sender_timeout} closes the connection. The rule keeps matching after that, because closing
+   * the connection does not unfreeze the consumer. The finding is critical if checkpoints have
+   * stalled too. Checkpoints stall when the active slot has reached the limit of the WAL that it
+   * may retain, because PostgreSQL's checkpointer then waits for the slot.
    */
   static Optional<Judgement> frozen(Situation now) {
     Duration silent = now.isActive() ? now.history().silent() : now.history().silentAtDisconnect();
@@ -71,9 +78,10 @@ final class StallRules {
   }
 
   /**
-   * Detects a slot that has no consumer. A slot can be unused without any fault, for example while a connector restarts, or while a new replica spends hours replaying WAL. The slot is therefore reported only after it has been
-   * unused for some time. It is reported sooner if events are late, or if Kafka Connect reports the
-   * connector as running.
+   * Detects a slot that has no consumer. A slot can be unused without any fault, for example while
+   * a connector restarts, or while a new replica spends hours replaying WAL. The slot is therefore
+   * reported only after it has been unused for some time. It is reported sooner if events are late,
+   * or if Kafka Connect reports the connector as running.
    */
   static Optional<Judgement> disconnected(Situation now) {
     boolean contradicted =
@@ -112,7 +120,8 @@ final class StallRules {
 
   /**
    * Returns advice on recreating a deleted connector, or an empty string if the connector is known
-   * or the slot has no registered outbox. The advice is needed because a monitor without access to Kafka Connect cannot tell whether the connector was deleted.
+   * or the slot has no registered outbox. The advice is needed because a monitor without access to
+   * Kafka Connect cannot tell whether the connector was deleted.
    */
   private static String howToCreate(Situation now) {
     return now.outboxes().stream()
@@ -127,7 +136,9 @@ final class StallRules {
   }
 
   /**
-   * Whether a failover slot has been inactive for too long, and has no heartbeats that would show the delay. A failover slot is a slot that PostgreSQL syncs to the standbys. Such a slot is never meant to stay unused: after a standby is promoted, the slot's connector should have
+   * Whether a failover slot has been inactive for too long, and has no heartbeats that would show
+   * the delay. A failover slot is a slot that PostgreSQL syncs to the standbys. Such a slot is
+   * never meant to stay unused: after a standby is promoted, the slot's connector should have
    * reconnected to the new primary.
    */
   private static boolean isAbandoned(Situation now) {

@@ -36,7 +36,8 @@ public final class StatusRules {
   }
 
   /**
-   * Diagnoses a relay that is behind. The result is empty if the outbox's status already reports a problem. That problem is the cause of any delay, and is reported instead of the delay.
+   * Diagnoses a relay that is behind. The result is empty if the outbox's status already reports a
+   * problem. That problem is the cause of any delay, and is reported instead of the delay.
    *
    * @param limit the longest delay that is fine; null for the default threshold
    */
@@ -45,7 +46,10 @@ public final class StatusRules {
     if (time == null || status.problemCode() != null) {
       return Optional.empty();
     }
-    // A longer delay is allowed if the status lists the kind of relay as "unknown". Such a relay can be Debezium's PostgresConnector, which does not enter itself in the registry. That connector confirms WAL only when the worker flushes its offsets, so its delay looks longer than it is.
+    // A longer delay is allowed if the status lists the kind of relay as "unknown". Such a relay
+    // can be Debezium's PostgresConnector, which does not enter itself in the registry. That
+    // connector confirms WAL only when the worker flushes its offsets, so its delay looks longer
+    // than it is.
     Severity byDefault =
         new Delay(time, status.relay().equals("unknown")).severity(Thresholds.DEFAULTS);
     boolean isLate = limit == null ? byDefault != Severity.OK : time.compareTo(limit) > 0;
@@ -71,7 +75,9 @@ public final class StatusRules {
   }
 
   /**
-   * Describes the relay's last publish error, if that error may be the reason why events are waiting. That is the case if the oldest waiting event was written before the error occurred. If the relay's delay is unknown, any recent error is described.
+   * Describes the relay's last publish error, if that error may be the reason why events are
+   * waiting. That is the case if the oldest waiting event was written before the error occurred. If
+   * the relay's delay is unknown, any recent error is described.
    */
   public Optional<Diagnosis> blockingError() {
     Duration age = status.errors().age();

@@ -5,31 +5,42 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The thresholds at which the monitor's rules report a finding. Here, a consumer is the connector or standby that reads a slot.
+ * The thresholds at which the monitor's rules report a finding. Here, a consumer is the connector
+ * or standby that reads a slot.
  *
  * @param silentWarning the time without a status update from the consumer that causes a warning;
  *     the default is three times Debezium's status interval of 10 s
- * @param silentCritical the time without a status update at which the finding becomes critical; the default equals the default of {@code wal_sender_timeout}, which closes a silent connection after 60 s unless it is disabled
+ * @param silentCritical the time without a status update at which the finding becomes critical; the
+ *     default equals the default of {@code wal_sender_timeout}, which closes a silent connection
+ *     after 60 s unless it is disabled
  * @param inactiveWarning the time without a consumer that causes a warning if the retained WAL is
  *     growing; the default is longer than a restart of a connector takes
- * @param inactiveCritical the time without a consumer at which the finding becomes critical, if the retained WAL is growing
- * @param waitingCritical the age of the oldest undelivered event at which a finding becomes critical; it applies both to a late outbox and to a slot that no relay reads
+ * @param inactiveCritical the time without a consumer at which the finding becomes critical, if the
+ *     retained WAL is growing
+ * @param waitingCritical the age of the oldest undelivered event at which a finding becomes
+ *     critical; it applies both to a late outbox and to a slot that no relay reads
  * @param confirmFlat how long a consumer may confirm nothing before the rules treat that as a
  *     symptom; Kafka Connect commits offsets only every 60 s by default, so a pause of less than
  *     three minutes is normal
  * @param transactionWarning the age at which an open transaction that keeps a slot from releasing
  *     WAL causes a warning
- * @param giantInfo how long logical decoding may write one large transaction to temporary files before that is reported with the severity INFO
- * @param giantWarning how long logical decoding may write one large transaction to temporary files before that causes a warning
- * @param trendWindow how long a measurement, such as the retained WAL, must keep growing to count as a trend
+ * @param giantInfo how long logical decoding may write one large transaction to temporary files
+ *     before that is reported with the severity INFO
+ * @param giantWarning how long logical decoding may write one large transaction to temporary files
+ *     before that causes a warning
+ * @param trendWindow how long a measurement, such as the retained WAL, must keep growing to count
+ *     as a trend
  * @param shortestTrend the minimum trend window; if a stalled slot would soon reach its WAL limit,
  *     the window shrinks to half of the remaining time, but not below this value
  * @param gapFor how long a slot must be ahead of Kafka Connect's stored offset before a gap is
  *     reported; the default is the time between two offset flushes
- * @param exhaustionCritical a finding about a slot becomes critical if the slot is forecast to reach its WAL limit within this time
- * @param exhaustionWarning a finding about a slot becomes a warning if the slot is forecast to reach its WAL limit within this time
+ * @param exhaustionCritical a finding about a slot becomes critical if the slot is forecast to
+ *     reach its WAL limit within this time
+ * @param exhaustionWarning a finding about a slot becomes a warning if the slot is forecast to
+ *     reach its WAL limit within this time
  * @param retainedWarningBytes the retained WAL that causes a warning if the slot has no known
- *     limit; the default is at the low end of what PostgreSQL operators commonly choose for such an alert
+ *     limit; the default is at the low end of what PostgreSQL operators commonly choose for such an
+ *     alert
  * @param horizonWarning the age in transactions of a slot's horizon ({@code xmin} or {@code
  *     catalog_xmin}) that causes a warning
  * @param horizonCritical the critical age of that horizon; the default equals PostgreSQL's default

@@ -2,7 +2,10 @@ package org.outboxconnect.monitor.verdict;
 
 import java.util.Locale;
 
-/** The state of a slot. States that need different actions have different verdicts. Here, the consumer is the connector or standby that reads the slot. */
+/**
+ * The state of a slot. States that need different actions have different verdicts. Here, the
+ * consumer is the connector or standby that reads the slot.
+ */
 public enum Verdict {
   /** Events flow. */
   HEALTHY,
@@ -16,7 +19,10 @@ public enum Verdict {
   GIANT_TRANSACTION,
   /** An open write transaction prevents the slot from releasing WAL. */
   TRANSACTION_PINNED,
-  /** The slot retains the WAL of other tables although no event is waiting. The consumer confirms a position only when it receives something, and the outbox is idle. */
+  /**
+   * The slot retains the WAL of other tables although no event is waiting. The consumer confirms a
+   * position only when it receives something, and the outbox is idle.
+   */
   IDLE_PINNED,
   /** The consumer is connected but sends no status updates. */
   FROZEN_CONSUMER,
@@ -37,7 +43,10 @@ public enum Verdict {
   GAP,
   /** The publication doesn't publish the outbox. */
   PUBLICATION_WRONG,
-  /** The slot's old {@code xmin} or {@code catalog_xmin} prevents vacuum from removing dead row versions. */
+  /**
+   * The slot's old {@code xmin} or {@code catalog_xmin} prevents vacuum from removing dead row
+   * versions.
+   */
   HORIZON,
   /** The information needed for a verdict is unavailable. */
   UNKNOWN;

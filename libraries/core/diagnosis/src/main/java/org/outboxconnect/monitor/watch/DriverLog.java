@@ -4,12 +4,14 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * Turns off the PostgreSQL JDBC driver's own log. That log would repeat a failure at every connection attempt, and would quote the database URL. Thread-safe.
+ * Turns off the PostgreSQL JDBC driver's own log. That log would repeat a failure at every
+ * connection attempt, and would quote the database URL. Thread-safe.
  */
 public final class DriverLog {
 
   /**
-   * The driver's logger. This field keeps a strong reference to it, because the log manager would discard an unreferenced logger together with the level that was set on it.
+   * The driver's logger. This field keeps a strong reference to it, because the log manager would
+   * discard an unreferenced logger together with the level that was set on it.
    */
   private static final Logger DRIVER = Logger.getLogger("org.postgresql");
 

@@ -5,7 +5,8 @@ import java.util.Set;
 /**
  * The slots that a server should have.
  *
- * @param slots the names of those slots. The monitor raises an alert if such a slot is missing on a primary.
+ * @param slots the names of those slots. The monitor raises an alert if such a slot is missing on a
+ *     primary.
  */
 public record Expectations(Set<String> slots) {
 

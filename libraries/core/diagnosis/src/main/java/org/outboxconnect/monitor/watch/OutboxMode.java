@@ -10,11 +10,15 @@ public enum OutboxMode {
   WAL_MESSAGE,
   /** Rows stay in the table, and a polling relay marks them as published. There is no slot. */
   POLLING,
-  /** A slot relays the events, in any write mode. The monitor uses this mode for a CDC outbox that it has discovered in the database, as opposed to an outbox that is listed in its configuration. */
+  /**
+   * A slot relays the events, in any write mode. The monitor uses this mode for a CDC outbox that
+   * it has discovered in the database, as opposed to an outbox that is listed in its configuration.
+   */
   CDC,
   /**
-   * The one-table setup: Debezium's connector reads a single outbox table, and the other tables and functions of the full installation do not exist. No row is
-   * ever marked as published, so rows do not show whether events are waiting.
+   * The one-table setup: Debezium's connector reads a single outbox table, and the other tables and
+   * functions of the full installation do not exist. No row is ever marked as published, so rows do
+   * not show whether events are waiting.
    */
   ONE_TABLE
 }

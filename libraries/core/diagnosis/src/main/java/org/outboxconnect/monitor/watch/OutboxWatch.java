@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param table its table, without quotes
  * @param mode how events leave it
  * @param slot the slot that relays it; null if it is polled
- * @param publication the publication that the slot's connector reads; null if the monitor should not check a publication
+ * @param publication the publication that the slot's connector reads; null if the monitor should
+ *     not check a publication
  */
 public record OutboxWatch(
     String schema,

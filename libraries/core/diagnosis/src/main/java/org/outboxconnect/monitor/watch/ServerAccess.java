@@ -19,7 +19,8 @@ import org.outboxconnect.storeadmin.StoreUrl;
  *     such as its timeouts; the URL cannot override those settings
  * @param user role to log in as; a member of {@code pg_monitor} can see everything that the monitor
  *     reads
- * @param password supplies the password. It is called at each connection attempt, so that changing the password needs no restart. It returns an empty string for a login without a password.
+ * @param password supplies the password. It is called at each connection attempt, so that changing
+ *     the password needs no restart. It returns an empty string for a login without a password.
  */
 public record ServerAccess(String url, String user, Supplier<String> password) {
 

@@ -2,7 +2,10 @@ package org.outboxconnect.contract.internal;
 
 import java.time.Duration;
 
-/** An exponential backoff between retries. The delay starts at {@code first}, and doubles after each failure until it reaches {@code longest}. */
+/**
+ * An exponential backoff between retries. The delay starts at {@code first}, and doubles after each
+ * failure until it reaches {@code longest}.
+ */
 public record Backoff(Duration first, Duration longest) {
 
   private static final int MAX_DOUBLINGS = 30;

@@ -17,7 +17,10 @@ public final class Baggage {
 
   private Baggage() {}
 
-  /** Whether the value is a well-formed list of baggage members, and has at most 8,192 bytes. The W3C specification requires every system to propagate baggage up to that size. */
+  /**
+   * Whether the value is a well-formed list of baggage members, and has at most 8,192 bytes. The
+   * W3C specification requires every system to propagate baggage up to that size.
+   */
   public static boolean isValid(String value) {
     if (value.length() > MAX_BYTES) {
       return false;

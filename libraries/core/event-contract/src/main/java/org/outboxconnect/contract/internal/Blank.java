@@ -2,7 +2,10 @@ package org.outboxconnect.contract.internal;
 
 import org.jspecify.annotations.Nullable;
 
-/** Checks that a required string is neither null nor blank. A string is blank if it is empty or contains only ASCII whitespace, which is also the rule in the outbox table's constraints. */
+/**
+ * Checks that a required string is neither null nor blank. A string is blank if it is empty or
+ * contains only ASCII whitespace, which is also the rule in the outbox table's constraints.
+ */
 public final class Blank {
 
   private Blank() {}

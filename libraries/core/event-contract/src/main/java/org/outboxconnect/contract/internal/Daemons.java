@@ -42,7 +42,10 @@ public final class Daemons {
     };
   }
 
-  /** Runs the work on a new thread, and waits at most {@code maxMillis} for it to finish. Use this method for work that may hang. */
+  /**
+   * Runs the work on a new thread, and waits at most {@code maxMillis} for it to finish. Use this
+   * method for work that may hang.
+   */
   public static void runAndWait(String name, Runnable work, long maxMillis) {
     Thread thread = named(name).newThread(work);
     thread.start();

@@ -16,7 +16,9 @@ public final class DurationText {
   private DurationText() {}
 
   /**
-   * Parses a duration in one of two forms. The first consists of whole numbers with units, from the largest unit to the smallest, such as {@code 500ms} or {@code 1h30m}. The second is ISO 8601, such as {@code PT90M}. The result is empty if the text has neither form.
+   * Parses a duration in one of two forms. The first consists of whole numbers with units, from the
+   * largest unit to the smallest, such as {@code 500ms} or {@code 1h30m}. The second is ISO 8601,
+   * such as {@code PT90M}. The result is empty if the text has neither form.
    */
   public static Optional<Duration> parse(String text) {
     Matcher parts = WITH_UNITS.matcher(text);

@@ -7,10 +7,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * The content of the column {@code payload} for an event with an explicit topic, which is a topic
  * that the event names itself. The envelope is a JSON object that wraps the topic and the record's
- * value. The row's column {@code headers} declares the format {@link PayloadFormat#BYTES}, although a payload of that format is normally a JSON string and not an object. This mismatch is deliberate. A relay from a release without envelopes rejects such a row, and so cannot wrongly publish the event to the topic of its aggregate type.
+ * value. The row's column {@code headers} declares the format {@link PayloadFormat#BYTES}, although
+ * a payload of that format is normally a JSON string and not an object. This mismatch is
+ * deliberate. A relay from a release without envelopes rejects such a row, and so cannot wrongly
+ * publish the event to the topic of its aggregate type.
  *
  * @param topic a valid topic name
- * @param value the record's value, as the text that the column {@code payload} would hold for {@code format} if there were no envelope
+ * @param value the record's value, as the text that the column {@code payload} would hold for
+ *     {@code format} if there were no envelope
  * @param original the record's partition, timestamp, key and headers; null unless an application
  *     has sent the record to the outbox through a Kafka producer
  */
@@ -23,26 +27,41 @@ public record Envelope(
   public static final String TYPE_PREFIX = "__topic.";
 
   /**
-   * The name of the member of the JSON column {@code headers} that passes the explicit topic to the SQL write functions in PostgreSQL. The functions check that the relay allows this topic, and then remove the member. The functions of an earlier schema version reject an event with this member, because the member's name is reserved.
+   * The name of the member of the JSON column {@code headers} that passes the explicit topic to the
+   * SQL write functions in PostgreSQL. The functions check that the relay allows this topic, and
+   * then remove the member. The functions of an earlier schema version reject an event with this
+   * member, because the member's name is reserved.
    */
   public static final String TOPIC_MEMBER = "__connect.outbox.topic";
 
-  /** The name of the internal Connect header that carries {@link Original#headers} to {@code OutboxConverter}, which restores those headers on the Kafka record. */
+  /**
+   * The name of the internal Connect header that carries {@link Original#headers} to {@code
+   * OutboxConverter}, which restores those headers on the Kafka record.
+   */
   public static final String HEADERS_NOTE = "__connect.outbox.headers";
 
   /**
-   * The name of the member of {@code headers} that shows that the application gave the record no timestamp. {@link Original#timestamp} is then just the time of the send, and this member repeats that value. The relay may replace such a timestamp if it delivers the record late. If the timestamp in the envelope has been corrected, it differs from this member, and the relay keeps it. The member is stored in {@code headers} because relays of earlier releases ignore it there, whereas they would reject an unknown member of the envelope.
+   * The name of the member of {@code headers} that shows that the application gave the record no
+   * timestamp. {@link Original#timestamp} is then just the time of the send, and this member
+   * repeats that value. The relay may replace such a timestamp if it delivers the record late. If
+   * the timestamp in the envelope has been corrected, it differs from this member, and the relay
+   * keeps it. The member is stored in {@code headers} because relays of earlier releases ignore it
+   * there, whereas they would reject an unknown member of the envelope.
    */
   public static final String SENT_AT = "__outbox.sentAt";
 
-  /** The name of the member of {@code headers} that preserves the header {@code eventId} that the application has set on its record. */
+  /**
+   * The name of the member of {@code headers} that preserves the header {@code eventId} that the
+   * application has set on its record.
+   */
   public static final String OWN_EVENT_ID = "__outbox.ownEventId";
 
   private static final int MAX_TEXT_KEY_BYTES = 255;
   private static final int MAX_HEX_KEY_BYTES = 32;
 
   /**
-   * The partition, timestamp, key and headers of a record that an application has sent to the outbox through a Kafka producer.
+   * The partition, timestamp, key and headers of a record that an application has sent to the
+   * outbox through a Kafka producer.
    *
    * @param key the record's key in Base64
    * @param headers a JSON array of pairs, each with a name and a Base64 value or null
@@ -61,7 +80,10 @@ public record Envelope(
     }
   }
 
-  /** Returns the aggregate type for a record that an application sends to this topic through a Kafka producer. */
+  /**
+   * Returns the aggregate type for a record that an application sends to this topic through a Kafka
+   * producer.
+   */
   public static String aggregateTypeOf(String topic) {
     String type = TYPE_PREFIX + topic;
     return type.substring(0, Math.min(type.length(), Limits.AGGREGATE_TYPE_LENGTH));
@@ -81,12 +103,18 @@ public record Envelope(
         : "0x" + HexFormat.of().formatHex(key);
   }
 
-  /** Whether the text of the column {@code payload} is meant to be an envelope, given the format that the row declares. The envelope may still be malformed. */
+  /**
+   * Whether the text of the column {@code payload} is meant to be an envelope, given the format
+   * that the row declares. The envelope may still be malformed.
+   */
   public static boolean isIn(PayloadFormat marked, @Nullable String column) {
     return marked == PayloadFormat.BYTES && column != null && column.startsWith("{");
   }
 
-  /** Returns the envelope as text for the column {@code payload}. The text has the spaces that PostgreSQL adds when it prints a jsonb value. */
+  /**
+   * Returns the envelope as text for the column {@code payload}. The text has the spaces that
+   * PostgreSQL adds when it prints a jsonb value.
+   */
   public String toJson() {
     StringBuilder json = new StringBuilder(value.length() + 256);
     json.append("{\"topic\": \"").append(topic).append('"');
@@ -100,7 +128,10 @@ public record Envelope(
     return json.append(value).append('}').toString();
   }
 
-  /** Returns the approximate size in bytes of the record's value, plus the key and headers in {@code original} if that is present. */
+  /**
+   * Returns the approximate size in bytes of the record's value, plus the key and headers in {@code
+   * original} if that is present.
+   */
   public long size() {
     long others =
         original == null

@@ -17,7 +17,10 @@ public final class ExplicitTopics {
   private static final String WILDCARD = ".*";
 
   /**
-   * Matches the names of retry and dead-letter topics. Records for such a topic go through the outbox only if the topic is listed by name, and not merely by a pattern. The reason is that these topics receive copies of events that were already delivered. The outbox would give each copy a new event ID, so a consumer would not recognize the event, and could apply it twice.
+   * Matches the names of retry and dead-letter topics. Records for such a topic go through the
+   * outbox only if the topic is listed by name, and not merely by a pattern. The reason is that
+   * these topics receive copies of events that were already delivered. The outbox would give each
+   * copy a new event ID, so a consumer would not recognize the event, and could apply it twice.
    */
   private static final Pattern RETRY_OR_DEAD_LETTER =
       Pattern.compile("(?i).*[-.](retry(-\\d+)?|dlt)");
@@ -47,7 +50,8 @@ public final class ExplicitTopics {
   }
 
   /**
-   * Returns the error for a connector whose settings lack {@link #KEY}, although the outbox currently accepts events for the given explicit topics.
+   * Returns the error for a connector whose settings lack {@link #KEY}, although the outbox
+   * currently accepts events for the given explicit topics.
    */
   public static Hinted omitted(List<String> inUse) {
     return new Hinted(

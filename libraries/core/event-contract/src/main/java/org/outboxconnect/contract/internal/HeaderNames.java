@@ -29,7 +29,9 @@ public final class HeaderNames {
 
   /**
    * Returns the header name under which a member of the JSON column {@code headers} is sent. That
-   * is the member's own name, except that the three W3C tracing headers become lowercase. HTTP accepts their names in upper or lower case, but tracing libraries that read Kafka headers look only for the lowercase form.
+   * is the member's own name, except that the three W3C tracing headers become lowercase. HTTP
+   * accepts their names in upper or lower case, but tracing libraries that read Kafka headers look
+   * only for the lowercase form.
    */
   public static String outgoing(String member) {
     return switch (member.length()) {
@@ -48,19 +50,26 @@ public final class HeaderNames {
   }
 
   /**
-   * Whether the text is all ASCII. This check is needed because {@code equalsIgnoreCase} treats a few non-ASCII letters as equal to an ASCII letter.
+   * Whether the text is all ASCII. This check is needed because {@code equalsIgnoreCase} treats a
+   * few non-ASCII letters as equal to an ASCII letter.
    */
   private static boolean isAscii(String text) {
     return text.chars().allMatch(c -> c < 0x80);
   }
 
-  /** Whether the name is {@code traceparent}, {@code tracestate} or {@code baggage}, the W3C headers for tracing. The comparison ignores case. */
+  /**
+   * Whether the name is {@code traceparent}, {@code tracestate} or {@code baggage}, the W3C headers
+   * for tracing. The comparison ignores case.
+   */
   public static boolean isTracing(String member) {
     String name = outgoing(member);
     return name.equals(TRACEPARENT) || name.equals(TRACESTATE) || name.equals(BAGGAGE);
   }
 
-  /** Whether the name is reserved for headers that the relay, Debezium or Connect adds. A header with such a name is never taken from an event's row. */
+  /**
+   * Whether the name is reserved for headers that the relay, Debezium or Connect adds. A header
+   * with such a name is never taken from an event's row.
+   */
   public static boolean isReserved(String name) {
     return OURS.contains(name) || name.startsWith(DEBEZIUM) || name.startsWith(CONNECT);
   }

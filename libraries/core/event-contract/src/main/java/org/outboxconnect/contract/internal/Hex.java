@@ -13,7 +13,9 @@ public final class Hex {
   private Hex() {}
 
   /**
-   * Whether the character is 0-9 or a-f. The obvious implementation would compare the character with those two ranges. This method avoids that, because the CPU often mispredicts such branches on the digits of random IDs.
+   * Whether the character is 0-9 or a-f. The obvious implementation would compare the character
+   * with those two ranges. This method avoids that, because the CPU often mispredicts such branches
+   * on the digits of random IDs.
    */
   public static boolean isLowerCaseDigit(char c) {
     return HexFormat.isHexDigit(c) && (c & LOWER_CASE_BIT) != 0;

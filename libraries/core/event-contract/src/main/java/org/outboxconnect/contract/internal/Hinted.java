@@ -24,7 +24,10 @@ public record Hinted(String problem, String hint) implements Serializable {
     problem = problem.replaceFirst("[.\\s]+$", "");
   }
 
-  /** Returns the problem and the hint of an exception that implements {@link Failure}. For any other exception, the problem is the exception's message, and the hint is empty. */
+  /**
+   * Returns the problem and the hint of an exception that implements {@link Failure}. For any other
+   * exception, the problem is the exception's message, and the hint is empty.
+   */
   public static Hinted of(Throwable failure) {
     return failure instanceof Failure known
         ? known.hinted()
@@ -40,7 +43,10 @@ public record Hinted(String problem, String hint) implements Serializable {
     return parts.matches() ? new Hinted(parts.group(1), parts.group(2)) : new Hinted(message, "");
   }
 
-  /** Returns a copy with the given hint. If this object already has a hint, it is returned unchanged. */
+  /**
+   * Returns a copy with the given hint. If this object already has a hint, it is returned
+   * unchanged.
+   */
   public Hinted orHint(String fallback) {
     return hint.isEmpty() ? new Hinted(problem, fallback) : this;
   }

@@ -12,13 +12,19 @@ public final class Limits {
    */
   public static final int KEY_AND_HEADERS_BYTES = 65_536;
 
-  /** The default limit for a record's key, value and headers together. It is just below Kafka's default limit of 1 MiB. */
+  /**
+   * The default limit for a record's key, value and headers together. It is just below Kafka's
+   * default limit of 1 MiB.
+   */
   public static final int RECORD_BYTES = 1_000_000;
 
   /** Kafka's limit for a topic name. */
   public static final int TOPIC_LENGTH = 249;
 
-  /** The maximum length of an aggregate type. The default topic name appends {@code .events} to the type, and has to stay within {@link #TOPIC_LENGTH}. */
+  /**
+   * The maximum length of an aggregate type. The default topic name appends {@code .events} to the
+   * type, and has to stay within {@link #TOPIC_LENGTH}.
+   */
   public static final int AGGREGATE_TYPE_LENGTH = 242;
 
   private Limits() {}

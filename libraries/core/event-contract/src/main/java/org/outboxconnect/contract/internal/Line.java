@@ -12,7 +12,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Writes a list of values as one line of text, and reads them back. The values are URL-encoded and separated by spaces. */
+/**
+ * Writes a list of values as one line of text, and reads them back. The values are URL-encoded and
+ * separated by spaces.
+ */
 public final class Line {
   // Stands for a null value. No other value is written like this, because URLEncoder escapes ~.
   private static final String NULL = "~";

@@ -26,7 +26,8 @@ public final class MixedReleases {
   private MixedReleases() {}
 
   /**
-   * Returns a description of the problem if this class loader has Outbox Connect jars of several versions. The versions are read from the jars' manifests, so the file names do not matter.
+   * Returns a description of the problem if this class loader has Outbox Connect jars of several
+   * versions. The versions are read from the jars' manifests, so the file names do not matter.
    */
   public static Optional<Hinted> in(ClassLoader loader) {
     Map<String, List<String>> jars = new TreeMap<>();
@@ -56,9 +57,9 @@ public final class MixedReleases {
   }
 
   /**
-   * Whether a manifest belongs to a jar of Outbox Connect, judging by its title or its module name. Either sign is enough, and both
-   * must be checked: the titles of the tools' jars lack the usual prefix, and the jars of release
-   * 0.1.0 have no module names.
+   * Whether a manifest belongs to a jar of Outbox Connect, judging by its title or its module name.
+   * Either sign is enough, and both must be checked: the titles of the tools' jars lack the usual
+   * prefix, and the jars of release 0.1.0 have no module names.
    */
   private static boolean isOurs(Attributes entries) {
     return text(entries, "Implementation-Title").startsWith("Outbox Connect: ")

@@ -29,7 +29,10 @@ public final class Nearest {
         .min(Comparator.comparingInt(edits));
   }
 
-  /** Returns a hint that suggests the most similar known name. If no known name is similar enough, the hint lists all of them. */
+  /**
+   * Returns a hint that suggests the most similar known name. If no known name is similar enough,
+   * the hint lists all of them.
+   */
   public static String hint(String name, Collection<String> known) {
     return to(name, known)
         .map("did you mean %s?"::formatted)

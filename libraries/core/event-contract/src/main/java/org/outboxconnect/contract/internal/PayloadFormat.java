@@ -15,9 +15,10 @@ public enum PayloadFormat {
   TOMBSTONE;
 
   /**
-   * The name of the member of the JSON column {@code headers} that declares the payload's format. The member is absent for the format JSON. Releases that do
-   * not know this member reject the event, because the prefix {@code __connect} is reserved. They
-   * therefore never publish the column's encoded text as if it were the value.
+   * The name of the member of the JSON column {@code headers} that declares the payload's format.
+   * The member is absent for the format JSON. Releases that do not know this member reject the
+   * event, because the prefix {@code __connect} is reserved. They therefore never publish the
+   * column's encoded text as if it were the value.
    */
   public static final String MARKER = "__connect.outbox.payload";
 
@@ -64,7 +65,10 @@ public enum PayloadFormat {
     return '"' + Base64.getEncoder().encodeToString(value) + '"';
   }
 
-  /** Estimates the size of the record's value from the size of the column's text. The result is accurate to within two bytes. */
+  /**
+   * Estimates the size of the record's value from the size of the column's text. The result is
+   * accurate to within two bytes.
+   */
   public long valueBytes(long storedBytes) {
     return this == JSON ? storedBytes : storedBytes / 4 * 3;
   }

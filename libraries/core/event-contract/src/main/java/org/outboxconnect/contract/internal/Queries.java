@@ -72,8 +72,10 @@ public final class Queries {
   }
 
   /**
-   * Whether PostgreSQL has aborted the transaction because it conflicted with another transaction. The conflict is either a deadlock, or a concurrent change of the same catalog row. The second failure has no SQLSTATE of its own, so it
-   * is recognized by its message. That is safe, because PostgreSQL never translates this message.
+   * Whether PostgreSQL has aborted the transaction because it conflicted with another transaction.
+   * The conflict is either a deadlock, or a concurrent change of the same catalog row. The second
+   * failure has no SQLSTATE of its own, so it is recognized by its message. That is safe, because
+   * PostgreSQL never translates this message.
    */
   public static boolean isCollision(SQLException failure) {
     return "40P01".equals(failure.getSQLState())

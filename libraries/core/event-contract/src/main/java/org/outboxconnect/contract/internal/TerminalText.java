@@ -19,7 +19,10 @@ public final class TerminalText {
     return printable.toString();
   }
 
-  /** Whether the character is safe to print. That requires a character that Unicode has assigned, and that cannot break a line, hide text or reverse the direction of text. */
+  /**
+   * Whether the character is safe to print. That requires a character that Unicode has assigned,
+   * and that cannot break a line, hide text or reverse the direction of text.
+   */
   public static boolean prints(int codePoint) {
     return switch (Character.getType(codePoint)) {
       case Character.CONTROL, // line ends and terminal sequences

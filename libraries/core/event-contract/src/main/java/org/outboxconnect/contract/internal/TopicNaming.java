@@ -21,12 +21,18 @@ public final class TopicNaming {
     pieces = List.of(pattern.split(Pattern.quote(PLACEHOLDER), -1));
   }
 
-  /** Returns the topic name for an aggregate type. This method does not check that Kafka accepts the name. */
+  /**
+   * Returns the topic name for an aggregate type. This method does not check that Kafka accepts the
+   * name.
+   */
   public String topicOf(String aggregateType) {
     return String.join(aggregateType, pieces);
   }
 
-  /** Returns the maximum length of an aggregate type with this pattern. The type has to fit the outbox table's limit, and the resulting topic name has to fit Kafka's limit. */
+  /**
+   * Returns the maximum length of an aggregate type with this pattern. The type has to fit the
+   * outbox table's limit, and the resulting topic name has to fit Kafka's limit.
+   */
   public int maxTypeLength() {
     int placeholders = pieces.size() - 1;
     int free = Limits.TOPIC_LENGTH - topicOf("").length();

@@ -3,7 +3,10 @@ package org.outboxconnect.contract.internal;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Checks topic names against Kafka's rules. It also checks aggregate types, because an aggregate type becomes part of a topic name. */
+/**
+ * Checks topic names against Kafka's rules. It also checks aggregate types, because an aggregate
+ * type becomes part of a topic name.
+ */
 public final class Topics {
 
   /**
@@ -16,7 +19,10 @@ public final class Topics {
 
   private Topics() {}
 
-  /** Returns the reason why the aggregate type cannot be used in a topic name, or null if it can be used. */
+  /**
+   * Returns the reason why the aggregate type cannot be used in a topic name, or null if it can be
+   * used.
+   */
   public static @Nullable String faultOfType(@Nullable String type) {
     String missing = Blank.faultOf(type);
     if (type == null || missing != null) {
@@ -30,7 +36,10 @@ public final class Topics {
     return type.equals(".") || type.equals("..") ? "consists of dots" : null;
   }
 
-  /** Whether the topic is one of Kafka's internal topics, or has a name that differs from such a topic's name only in dots and underscores. */
+  /**
+   * Whether the topic is one of Kafka's internal topics, or has a name that differs from such a
+   * topic's name only in dots and underscores.
+   */
   public static boolean isKafkasOwn(String topic) {
     return INTERNAL.contains(metricName(topic));
   }
@@ -63,7 +72,9 @@ public final class Topics {
   }
 
   /**
-   * Whether two topic names are equal apart from dots and underscores. Kafka does not allow two such topics, because it replaces dots with underscores in the names of a topic's metrics, and those names must be unique.
+   * Whether two topic names are equal apart from dots and underscores. Kafka does not allow two
+   * such topics, because it replaces dots with underscores in the names of a topic's metrics, and
+   * those names must be unique.
    */
   public static boolean collide(String one, String other) {
     return metricName(one).equals(metricName(other));

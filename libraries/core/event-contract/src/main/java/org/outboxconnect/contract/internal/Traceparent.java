@@ -1,11 +1,17 @@
 package org.outboxconnect.contract.internal;
 
 /**
- * Validates the value of a {@code traceparent} header against W3C Trace Context (levels 1 and 2). Outbox Connect only carries the trace context from the writer to the consumer. It therefore passes a valid value on unchanged, even if the value has a future version, and does not repair an invalid value.
+ * Validates the value of a {@code traceparent} header against W3C Trace Context (levels 1 and 2).
+ * Outbox Connect only carries the trace context from the writer to the consumer. It therefore
+ * passes a valid value on unchanged, even if the value has a future version, and does not repair an
+ * invalid value.
  */
 public final class Traceparent {
 
-  /** The length of a value of version 00: four fields of 2, 32, 16 and 2 hexadecimal digits, separated by three dashes. */
+  /**
+   * The length of a value of version 00: four fields of 2, 32, 16 and 2 hexadecimal digits,
+   * separated by three dashes.
+   */
   private static final int LENGTH = 55;
 
   private Traceparent() {}

@@ -9,7 +9,11 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * The value that the relay sends for a {@code tracestate} header (W3C Trace Context, level 1 or 2). That header is a comma-separated list of {@code key=value} pairs, called members. A list with an invalid member or more than 32 members is discarded. A valid list is sent unchanged, with two exceptions. A member is dropped if it repeats the key of an earlier member. If the list is longer than 512 characters, whole members are dropped until it fits.
+ * The value that the relay sends for a {@code tracestate} header (W3C Trace Context, level 1 or 2).
+ * That header is a comma-separated list of {@code key=value} pairs, called members. A list with an
+ * invalid member or more than 32 members is discarded. A valid list is sent unchanged, with two
+ * exceptions. A member is dropped if it repeats the key of an earlier member. If the list is longer
+ * than 512 characters, whole members are dropped until it fits.
  *
  * @param text the header value to send; empty if no header is sent
  * @param valid whether the original list is well-formed; an empty list counts as well-formed
@@ -23,7 +27,10 @@ public record Tracestate(String text, boolean valid, int droppedMembers) {
   /** The length that W3C Trace Context Level 1, 3.3.1.5, expects every vendor to propagate. */
   static final int MAX_LENGTH = 512;
 
-  /** If a list has to be shortened, members longer than this are dropped first (W3C Trace Context Level 1, 3.3.1.5). */
+  /**
+   * If a list has to be shortened, members longer than this are dropped first (W3C Trace Context
+   * Level 1, 3.3.1.5).
+   */
   private static final int LONG_MEMBER = 128;
 
   private static final int MAX_PART = 256;
@@ -36,7 +43,8 @@ public record Tracestate(String text, boolean valid, int droppedMembers) {
     List<String> members = new ArrayList<>();
     Set<String> keys = new HashSet<>();
     int count = 0;
-    // "places" counts all members, including empty members, because the W3C grammar counts them towards its limit of 32.
+    // "places" counts all members, including empty members, because the W3C grammar counts them
+    // towards its limit of 32.
     int places = 0;
     for (int start = 0, comma; start <= list.length(); start = comma + 1, places++) {
       comma = list.indexOf(',', start);

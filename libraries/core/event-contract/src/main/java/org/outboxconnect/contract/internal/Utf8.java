@@ -8,7 +8,10 @@ import java.nio.charset.CharsetDecoder;
 import java.nio.charset.CoderResult;
 import org.jspecify.annotations.Nullable;
 
-/** Counts the UTF-8 bytes that Kafka's StringSerializer writes for a string. It also decodes UTF-8 strictly, that is, without replacing invalid bytes. */
+/**
+ * Counts the UTF-8 bytes that Kafka's StringSerializer writes for a string. It also decodes UTF-8
+ * strictly, that is, without replacing invalid bytes.
+ */
 public final class Utf8 {
 
   /** What a lenient decoder puts in place of invalid bytes. */

@@ -13,9 +13,12 @@ import java.util.stream.Stream;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * Lists the objects in one schema that have a name which the migrations of Outbox Connect use. Such an object was created either by those migrations or by the user. This class tells the two apart, and finds the user's objects that would obstruct a migration.
+ * Lists the objects in one schema that have a name which the migrations of Outbox Connect use. Such
+ * an object was created either by those migrations or by the user. This class tells the two apart,
+ * and finds the user's objects that would obstruct a migration.
  *
- * @param installed the version of the outbox or the inbox, as {@code part} selects, that is installed in the schema; 0 if it is not installed
+ * @param installed the version of the outbox or the inbox, as {@code part} selects, that is
+ *     installed in the schema; 0 if it is not installed
  */
 public record Namesakes(SchemaPart part, String schema, int installed, List<SchemaObject> objects) {
 
@@ -28,7 +31,8 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
       List.of("outbox_write", "outbox_append", "outbox_emit");
 
   /**
-   * The version of the last migration that fails if it cannot generate the write functions. Later migrations only raise a warning in that case.
+   * The version of the last migration that fails if it cannot generate the write functions. Later
+   * migrations only raise a warning in that case.
    */
   private static final int LAST_TO_NEED_WRITERS = 18;
 
@@ -75,14 +79,18 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
 
   private boolean isOurs(SchemaObject object) {
     if (installed == 0) {
-      // Nothing is installed, so an object can be ours only if it is left over from an earlier installation. Routines and a view remain if a tool drops all tables.
+      // Nothing is installed, so an object can be ours only if it is left over from an earlier
+      // installation. Routines and a view remain if a tool drops all tables.
       return (object.isRoutine() || object.kind() == SchemaObject.Kind.VIEW)
           && SchemaHistory.knows(object);
     }
     return part.history().created(0, installed).stream().anyMatch(object::matches);
   }
 
-  /** Returns the user's objects that would make the missing migrations fail, or that those migrations would change. */
+  /**
+   * Returns the user's objects that would make the missing migrations fail, or that those
+   * migrations would change.
+   */
   public List<SchemaObject> obstacles() {
     List<SchemaObject> missing = part.history().created(installed, part.latest());
     List<String> seized = seizedNames();
@@ -100,7 +108,11 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
   }
 
   /**
-   * Returns the names under which an upgrade would take over an object of the user's. This concerns only the early outbox migrations, which are those with an entry in {@link SchemaPart#markers}. Each of them changes the owner and privileges of every relation and routine that has a name which the migration introduces, even if the object belongs to the user. A new installation does not run those migrations.
+   * Returns the names under which an upgrade would take over an object of the user's. This concerns
+   * only the early outbox migrations, which are those with an entry in {@link SchemaPart#markers}.
+   * Each of them changes the owner and privileges of every relation and routine that has a name
+   * which the migration introduces, even if the object belongs to the user. A new installation does
+   * not run those migrations.
    */
   private List<String> seizedNames() {
     if (installed == 0 || part == SchemaPart.INBOX) {
@@ -141,7 +153,9 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
         .collect(Collectors.toSet());
   }
 
-  /** Throws if any object of the user's obstructs the missing migrations; see {@link #obstacles}. */
+  /**
+   * Throws if any object of the user's obstructs the missing migrations; see {@link #obstacles}.
+   */
   public void requireNoObstacle() throws NameTakenException {
     List<SchemaObject> obstacles = obstacles();
     if (obstacles.isEmpty()) {

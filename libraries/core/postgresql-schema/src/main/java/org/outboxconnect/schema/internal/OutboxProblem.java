@@ -9,13 +9,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * A problem that {@code outbox_status} reports.
  *
- * @param code a fixed identifier of the kind of problem, such as {@code slot_missing}. A newer schema can report codes that this release does not know.
+ * @param code a fixed identifier of the kind of problem, such as {@code slot_missing}. A newer
+ *     schema can report codes that this release does not know.
  * @param text a description of the cause, and of how to repair it by hand
  */
 public record OutboxProblem(String code, String text) {
 
   /**
-   * Reads the problem from the current row of a query that selects all columns of the view {@code outbox_status}. It works with every version of that view.
+   * Reads the problem from the current row of a query that selects all columns of the view {@code
+   * outbox_status}. It works with every version of that view.
    *
    * @return null if the outbox has no problem
    */
@@ -37,7 +39,10 @@ public record OutboxProblem(String code, String text) {
     return false;
   }
 
-  /** Whether the slot or publication is missing or broken, in a way that {@code outboxctl recover} repairs. */
+  /**
+   * Whether the slot or publication is missing or broken, in a way that {@code outboxctl recover}
+   * repairs.
+   */
   public boolean needsRecovery() {
     return switch (code) {
       case "slot_retired",
@@ -53,7 +58,10 @@ public record OutboxProblem(String code, String text) {
     };
   }
 
-  /** Whether the problem concerns only a topic. The relay then keeps working, but holds the events of that topic because it cannot write to it. */
+  /**
+   * Whether the problem concerns only a topic. The relay then keeps working, but holds the events
+   * of that topic because it cannot write to it.
+   */
   public boolean isAboutTopic() {
     return List.of("topic_denied", "topic_missing", "topic_unavailable", "topic_held")
         .contains(code);
@@ -74,7 +82,10 @@ public record OutboxProblem(String code, String text) {
     }
   }
 
-  /** Returns advice on how to get waiting fallback rows published, worded like the result of {@link #remedy()}. */
+  /**
+   * Returns advice on how to get waiting fallback rows published, worded like the result of {@link
+   * #remedy()}.
+   */
   public static String remedyForFallbackRows(
       String relay, @Nullable OutboxProblem problem, Command outboxctl) {
     if (problem != null) {
@@ -87,7 +98,8 @@ public record OutboxProblem(String code, String text) {
   }
 
   /**
-   * Returns advice on how to fix the problem, for an operator who has outboxctl. The advice is an imperative sentence without a full stop, and has its commands in backticks.
+   * Returns advice on how to fix the problem, for an operator who has outboxctl. The advice is an
+   * imperative sentence without a full stop, and has its commands in backticks.
    */
   public String remedy() {
     return remedy(Command.PLAIN);

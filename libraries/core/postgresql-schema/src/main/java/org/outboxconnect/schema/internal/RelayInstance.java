@@ -8,7 +8,8 @@ import java.util.stream.Stream;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 
 /**
- * A running polling relay of an outbox. A relay holds an advisory lock for each bucket that it publishes, so any role can find the relays in {@code pg_locks}.
+ * A running polling relay of an outbox. A relay holds an advisory lock for each bucket that it
+ * publishes, so any role can find the relays in {@code pg_locks}.
  *
  * @param application the {@code application_name} of the relay's database session
  * @param buckets how many of the outbox's 64 buckets it holds
@@ -36,7 +37,9 @@ public record RelayInstance(String application, int buckets) {
     return HOLDERS.formatted(oid);
   }
 
-  /** Reads the relays from a {@link #column} of the current row. An SQL NULL gives an empty list. */
+  /**
+   * Reads the relays from a {@link #column} of the current row. An SQL NULL gives an empty list.
+   */
   public static List<RelayInstance> read(ResultSet row, String column) throws SQLException {
     Array pairs = row.getArray(column);
     return Stream.of(pairs == null ? new Object[0] : (Object[]) pairs.getArray())
@@ -45,7 +48,10 @@ public record RelayInstance(String application, int buckets) {
         .toList();
   }
 
-  /** Whether the relay runs inside an application or as {@code outboxctl relay}, rather than as a Kafka Connect task. */
+  /**
+   * Whether the relay runs inside an application or as {@code outboxctl relay}, rather than as a
+   * Kafka Connect task.
+   */
   public boolean isEmbedded() {
     return application.startsWith(CONNECTOR + " ");
   }

@@ -4,7 +4,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Derives a problem's code, such as {@code slot_missing}, from the text in the column {@code problem} of the view {@code outbox_status}. That is needed for schema versions V7 to V11, in which the view has no column {@code problem_code}. Those versions are released and cannot change, so this class's list of their phrases is complete.
+ * Derives a problem's code, such as {@code slot_missing}, from the text in the column {@code
+ * problem} of the view {@code outbox_status}. That is needed for schema versions V7 to V11, in
+ * which the view has no column {@code problem_code}. Those versions are released and cannot change,
+ * so this class's list of their phrases is complete.
  */
 final class ReleasedSentences {
 

@@ -5,8 +5,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The migrations of the outbox or the inbox, with the objects that each creates. The history omits the write functions, such as {@code outbox_write}, which are generated for each outbox. Other code recognizes those functions by a comment in their source. The history
- * is read from resource files that {@code scripts/migration} writes.
+ * The migrations of the outbox or the inbox, with the objects that each creates. The history omits
+ * the write functions, such as {@code outbox_write}, which are generated for each outbox. Other
+ * code recognizes those functions by a comment in their source. The history is read from resource
+ * files that {@code scripts/migration} writes.
  */
 public record SchemaHistory(List<Migration> migrations) {
 

@@ -64,7 +64,8 @@ public record SchemaObject(Kind kind, String name, String arguments, List<String
   }
 
   /**
-   * Returns the objects with these names, grouped by schema. The schemas on the search path come first. The query needs no privileges.
+   * Returns the objects with these names, grouped by schema. The schemas on the search path come
+   * first. The query needs no privileges.
    */
   public static Map<String, List<SchemaObject>> named(
       Connection connection, Collection<String> names) throws SQLException {
@@ -91,12 +92,18 @@ public record SchemaObject(Kind kind, String name, String arguments, List<String
     return kind == Kind.FUNCTION || kind == Kind.PROCEDURE;
   }
 
-  /** Whether this object is a table or a view. PostgreSQL creates a row type with the same name for such an object, so its name also clashes with that of a type. */
+  /**
+   * Whether this object is a table or a view. PostgreSQL creates a row type with the same name for
+   * such an object, so its name also clashes with that of a type.
+   */
   public boolean isTableOrView() {
     return kind == Kind.TABLE || kind == Kind.VIEW;
   }
 
-  /** Whether this object, as found in the database, is the given object that a migration creates. This object may have additional columns. */
+  /**
+   * Whether this object, as found in the database, is the given object that a migration creates.
+   * This object may have additional columns.
+   */
   public boolean matches(SchemaObject created) {
     return kind == created.kind
         && name.equals(created.name)

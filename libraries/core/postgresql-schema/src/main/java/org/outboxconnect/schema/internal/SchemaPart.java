@@ -5,12 +5,18 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import org.outboxconnect.schema.SchemaScripts;
 
-/** The two parts of Outbox Connect that can be installed in a database: the outbox and the inbox. Each part has its own migrations. */
+/**
+ * The two parts of Outbox Connect that can be installed in a database: the outbox and the inbox.
+ * Each part has its own migrations.
+ */
 public enum SchemaPart {
   OUTBOX,
   INBOX;
 
-  /** Returns the part that these scripts install. Throws for {@code ADMIN} and {@code ROLES}, whose scripts are not migrations. */
+  /**
+   * Returns the part that these scripts install. Throws for {@code ADMIN} and {@code ROLES}, whose
+   * scripts are not migrations.
+   */
   public static SchemaPart of(SchemaScripts scripts) {
     return switch (scripts) {
       case OUTBOX -> OUTBOX;
@@ -31,7 +37,9 @@ public enum SchemaPart {
     return history().migrations().size();
   }
 
-  /** The SQL that installs the latest version in a schema in which this part is not installed yet. */
+  /**
+   * The SQL that installs the latest version in a schema in which this part is not installed yet.
+   */
   public String installation() {
     return SchemaFiles.read("install/" + this + ".sql");
   }
@@ -46,7 +54,8 @@ public enum SchemaPart {
   }
 
   /**
-   * Returns this part's main tables. As long as one of these tables exists, the schema may still contain this part's data.
+   * Returns this part's main tables. As long as one of these tables exists, the schema may still
+   * contain this part's data.
    */
   public List<String> mainTables() {
     return this == OUTBOX
@@ -96,7 +105,10 @@ public enum SchemaPart {
             "inbox_first_time");
   }
 
-  /** Returns {@code outbox} or {@code inbox}. That word is both the name of this part's main table and the prefix of the names of its other objects. */
+  /**
+   * Returns {@code outbox} or {@code inbox}. That word is both the name of this part's main table
+   * and the prefix of the names of its other objects.
+   */
   @Override
   public String toString() {
     return name().toLowerCase(Locale.ROOT);

@@ -10,7 +10,9 @@ import org.outboxconnect.contract.internal.TerminalText;
 
 /**
  * Finds the publications that include every new table of a schema, and warns about them before a
- * migration creates tables. The warning is needed because a logical replication subscriber stops when it receives a change for a table that does not exist on the subscriber. It then receives no changes of other tables either.
+ * migration creates tables. The warning is needed because a logical replication subscriber stops
+ * when it receives a change for a table that does not exist on the subscriber. It then receives no
+ * changes of other tables either.
  */
 public final class WidePublications {
 
@@ -60,7 +62,8 @@ public final class WidePublications {
   }
 
   /**
-   * Builds the warning that these publications will include new tables. {@code subject} names what the tables belong to, such as "the outbox".
+   * Builds the warning that these publications will include new tables. {@code subject} names what
+   * the tables belong to, such as "the outbox".
    *
    * @param command the command that creates the tables on a subscriber
    */
@@ -70,7 +73,8 @@ public final class WidePublications {
   }
 
   /**
-   * The psql command that creates the new tables on a subscriber. The command leaves the tables empty, so that a later refresh of the subscription can copy their rows from the publisher.
+   * The psql command that creates the new tables on a subscriber. The command leaves the tables
+   * empty, so that a later refresh of the subscription can copy their rows from the publisher.
    */
   public static String commandForSubscriber(SchemaPart part, String schema, int installed) {
     String name = '"' + schema.replace("\"", "\"\"") + '"';

@@ -15,14 +15,17 @@ final class Ddl {
   private static final int ATTEMPTS = 5;
 
   /**
-   * How long a statement is retried after lock timeouts. The time is long enough to wait for a long transaction, or for another instance of the application that is building the same index.
+   * How long a statement is retried after lock timeouts. The time is long enough to wait for a long
+   * transaction, or for another instance of the application that is building the same index.
    */
   private static final long LOCK_PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private Ddl() {}
 
   /**
-   * Runs the statements in order. On MySQL, a statement that waits for a table's lock also blocks all later writers of that table. This method therefore lets a statement wait only briefly, and retries it after a lock timeout.
+   * Runs the statements in order. On MySQL, a statement that waits for a table's lock also blocks
+   * all later writers of that table. This method therefore lets a statement wait only briefly, and
+   * retries it after a lock timeout.
    */
   @SuppressWarnings({"try", "UnusedVariable"})
   static void apply(Sql sql, List<String> statements, boolean hasWriters) throws SQLException {
@@ -39,7 +42,9 @@ final class Ddl {
   }
 
   /**
-   * On H2, waits until no other migration in this JVM is running. H2 can lose a table that two sessions alter at once. A lock within the JVM is enough to prevent that, because all sessions of an H2 database are normally in one JVM.
+   * On H2, waits until no other migration in this JVM is running. H2 can lose a table that two
+   * sessions alter at once. A lock within the JVM is enough to prevent that, because all sessions
+   * of an H2 database are normally in one JVM.
    */
   private static Sql.Step awaitTurn(Sql sql) {
     if (!(sql.dialect() instanceof H2Dialect)) {
@@ -103,7 +108,9 @@ final class Ddl {
   }
 
   /**
-   * Creates the exception for a failed statement. The exception includes the driver's message. That message cannot reveal any event data, because the statements of a migration contain no such data.
+   * Creates the exception for a failed statement. The exception includes the driver's message. That
+   * message cannot reveal any event data, because the statements of a migration contain no such
+   * data.
    */
   private static SQLException failed(Sql sql, String statement, SQLException error) {
     return new HintedSqlException(

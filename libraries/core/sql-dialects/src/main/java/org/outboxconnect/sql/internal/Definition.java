@@ -11,7 +11,8 @@ import org.outboxconnect.sql.SqlDialect;
 import org.outboxconnect.sql.SqlFailure;
 
 /**
- * The definition of one table of an outbox or of the inbox. A later schema version can add further tables, and can add nullable columns to an existing table.
+ * The definition of one table of an outbox or of the inbox. A later schema version can add further
+ * tables, and can add nullable columns to an existing table.
  *
  * @param columns the column definitions, each starting with the column's name
  * @param indexes the columns of each index, by the suffix of the index's name
@@ -24,7 +25,8 @@ record Definition(
 
   /**
    * Returns the tables that each version of an outbox's schema adds, starting with version 1.
-   * Version 3 adds no table, only two columns and an index that speed up polling; see {@link Lanes}.
+   * Version 3 adds no table, only two columns and an index that speed up polling; see {@link
+   * Lanes}.
    */
   static List<List<Definition>> outbox(Table outbox, SqlDialect dialect) {
     String history = "history " + dialect.longTextType();
@@ -35,7 +37,8 @@ record Definition(
   }
 
   /**
-   * The tables of version 1. The outbox table itself is created last, so that writers cannot write events before the other tables exist.
+   * The tables of version 1. The outbox table itself is created last, so that writers cannot write
+   * events before the other tables exist.
    */
   private static List<Definition> firstOutbox(Table outbox, SqlDialect dialect) {
     String id = " " + dialect.textType(36) + " NOT NULL";
@@ -205,7 +208,9 @@ record Definition(
   }
 
   /**
-   * The statements that create the missing indexes. To find out whether an index exists, this method runs a query that names the index in the dialect's index hint. The index counts as missing if that query fails.
+   * The statements that create the missing indexes. To find out whether an index exists, this
+   * method runs a query that names the index in the dialect's index hint. The index counts as
+   * missing if that query fails.
    */
   List<String> missingIndexes(Sql sql) throws SQLException {
     List<String> statements = new ArrayList<>();

@@ -19,7 +19,8 @@ public final class Expiry {
    * thread is interrupted.
    */
   public static long cleanUp(Sql sql, Table outbox, Duration retention) throws SQLException {
-    // Each parked event has a "parked row" in the table <outbox>_parked. Delete the parked rows whose event is published or gone. A relay leaves such a row if it
+    // Each parked event has a "parked row" in the table <outbox>_parked. Delete the parked rows
+    // whose event is published or gone. A relay leaves such a row if it
     // stops after marking an event as published, but before deleting the event's parked row. This
     // step comes first as a safeguard: its query fails if the table is not an outbox, so nothing is
     // deleted from such a table.
@@ -68,9 +69,9 @@ public final class Expiry {
   }
 
   /**
-   * Deletes up to {@code limit} inbox rows, for the messages that were received before a time. The dead letters
-   * of these messages are deleted first. If a dead letter outlived its inbox row, a retry could
-   * apply the message a second time.
+   * Deletes up to {@code limit} inbox rows, for the messages that were received before a time. The
+   * dead letters of these messages are deleted first. If a dead letter outlived its inbox row, a
+   * retry could apply the message a second time.
    */
   public static int prune(Sql sql, Table inbox, Instant before, int limit) throws SQLException {
     record Received(String consumer, String id) {}

@@ -38,7 +38,10 @@ record H2Dialect() implements SqlDialect {
 
   // sample: end
 
-  /** Returns a case-sensitive type. Plain VARCHAR would ignore case if H2's setting IGNORECASE is on. */
+  /**
+   * Returns a case-sensitive type. Plain VARCHAR would ignore case if H2's setting IGNORECASE is
+   * on.
+   */
   @Override
   public String textType(int maxLength) {
     return "VARCHAR_CASESENSITIVE(" + maxLength + ")";
@@ -84,7 +87,8 @@ record H2Dialect() implements SqlDialect {
   /**
    * Marks the transaction by its ID, instead of by a savepoint. A savepoint would prove nothing,
    * because H2 releases even an unknown savepoint without an error. A transaction has an ID only
-   * once it has written, so a mark that is set before the first write always reports that the transaction is intact.
+   * once it has written, so a mark that is set before the first write always reports that the
+   * transaction is intact.
    */
   @Override
   public TransactionMark markTransaction(Connection connection) throws SQLException {

@@ -8,13 +8,14 @@ import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * Installs, checks and removes an <i>installation</i>, which here means the tables of one outbox, or the tables of the inbox.
+ * Installs, checks and removes an <i>installation</i>, which here means the tables of one outbox,
+ * or the tables of the inbox.
  *
- * <p>DDL commits at once on most databases. A migration can therefore be interrupted when only some of the tables exist.
- * For that reason, each statement is safe to repeat, and a schema version is recorded only after
- * its statements have run. A later call can then resume the migration, and concurrent calls need
- * no lock. The versions are recorded in the version table, which all outboxes and the inbox of a
- * schema share.
+ * <p>DDL commits at once on most databases. A migration can therefore be interrupted when only some
+ * of the tables exist. For that reason, each statement is safe to repeat, and a schema version is
+ * recorded only after its statements have run. A later call can then resume the migration, and
+ * concurrent calls need no lock. The versions are recorded in the version table, which all outboxes
+ * and the inbox of a schema share.
  */
 public record Installation(Table table, boolean isInbox) {
 
@@ -64,7 +65,10 @@ public record Installation(Table table, boolean isInbox) {
     return Definition.versions(table, sql.dialect());
   }
 
-  /** Returns the schema version that is recorded as completely installed, or 0 if no version is recorded. */
+  /**
+   * Returns the schema version that is recorded as completely installed, or 0 if no version is
+   * recorded.
+   */
   public int version(Sql sql) throws SQLException {
     return find(sql, versions(sql)) != Found.COMPLETE
         ? 0
@@ -93,7 +97,8 @@ public record Installation(Table table, boolean isInbox) {
   }
 
   /**
-   * Creates the missing tables, columns and indexes, and returns the version that was installed before the call. The connection must be in autocommit mode.
+   * Creates the missing tables, columns and indexes, and returns the version that was installed
+   * before the call. The connection must be in autocommit mode.
    */
   public int migrate(Sql sql) throws SQLException {
     if (isCurrent(sql)) {
@@ -156,7 +161,8 @@ public record Installation(Table table, boolean isInbox) {
 
   /**
    * Returns the statements that create or repair one table. A table with missing columns is
-   * repaired only if the version that adds the table is recorded as installed, because only that record proves that the table belongs to this library and not to the application.
+   * repaired only if the version that adds the table is recorded as installed, because only that
+   * record proves that the table belongs to this library and not to the application.
    */
   private List<String> statements(Sql sql, Definition definition, boolean isRecorded)
       throws SQLException {
@@ -184,8 +190,10 @@ public record Installation(Table table, boolean isInbox) {
   }
 
   /**
-   * Whether an existing table belongs to this installation, and not to the application. The table's columns must resemble its definition (see {@link Shape}). If no version is recorded yet, the installation's first table must also exist with all its columns. That table shows that an installation exists,
-   * because it is created before the others and dropped after them.
+   * Whether an existing table belongs to this installation, and not to the application. The table's
+   * columns must resemble its definition (see {@link Shape}). If no version is recorded yet, the
+   * installation's first table must also exist with all its columns. That table shows that an
+   * installation exists, because it is created before the others and dropped after them.
    */
   private boolean isOurs(Sql sql, Definition definition) throws SQLException {
     return Shape.matches(sql, definition)
@@ -299,7 +307,10 @@ public record Installation(Table table, boolean isInbox) {
     }
   }
 
-  /** Lets the dialect check the server and this installation's tables, and returns the problems that it finds. */
+  /**
+   * Lets the dialect check the server and this installation's tables, and returns the problems that
+   * it finds.
+   */
   public List<Finding> check(Sql sql) throws SQLException {
     List<String> tables = steps(sql).get(0).stream().map(each -> each.table().toString()).toList();
     return sql.read(primary -> primary.dialect().check(primary.connection(), tables));

@@ -6,11 +6,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Manages the columns {@code held} and {@code lane} and their index, which schema version 3 adds to an outbox. With them, a polling relay reads only its own buckets, and skips the held events. A relay sets the column {@code held} to 1 for an event
- * that has to wait. The database computes the column {@code lane}, which is the bucket number of an
- * unpublished event, plus {@link #HELD} if the event is held. Each bucket thus has two lanes: one
- * for the events that can be sent, and one for the held events. Writers and relays that were built
- * for an earlier schema version ignore both columns.
+ * Manages the columns {@code held} and {@code lane} and their index, which schema version 3 adds to
+ * an outbox. With them, a polling relay reads only its own buckets, and skips the held events. A
+ * relay sets the column {@code held} to 1 for an event that has to wait. The database computes the
+ * column {@code lane}, which is the bucket number of an unpublished event, plus {@link #HELD} if
+ * the event is held. Each bucket thus has two lanes: one for the events that can be sent, and one
+ * for the held events. Writers and relays that were built for an earlier schema version ignore both
+ * columns.
  */
 public record Lanes(Table outbox) {
 
@@ -54,8 +56,8 @@ public record Lanes(Table outbox) {
   }
 
   /**
-   * Returns the statements that add the missing columns and the index. The list is empty if the dialect does not support the generated
-   * column {@code lane}.
+   * Returns the statements that add the missing columns and the index. The list is empty if the
+   * dialect does not support the generated column {@code lane}.
    */
   List<String> missing(Sql sql) throws SQLException {
     List<String> statements = new ArrayList<>();

@@ -96,8 +96,8 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
   }
 
   /**
-   * Forces MySQL to use the given index. With a plan that MySQL chose itself, the statement could read all published rows, or wait for a writer's
-   * uncommitted row.
+   * Forces MySQL to use the given index. With a plan that MySQL chose itself, the statement could
+   * read all published rows, or wait for a writer's uncommitted row.
    */
   @Override
   public String usingIndex(String table, @Nullable String index) {
@@ -114,7 +114,9 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
   }
 
   /**
-   * Binds non-ASCII text as UTF-8 bytes. If the text were bound as a string, it would be converted to the connection's character set, and each character that the set lacks would become a question mark.
+   * Binds non-ASCII text as UTF-8 bytes. If the text were bound as a string, it would be converted
+   * to the connection's character set, and each character that the set lacks would become a
+   * question mark.
    */
   @Override
   public void setText(PreparedStatement statement, int index, String text) throws SQLException {

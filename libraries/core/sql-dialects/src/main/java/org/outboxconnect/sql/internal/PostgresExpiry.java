@@ -6,14 +6,17 @@ import java.time.Duration;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * Calls the housekeeping functions of a PostgreSQL outbox. The connection must be in autocommit mode.
+ * Calls the housekeeping functions of a PostgreSQL outbox. The connection must be in autocommit
+ * mode.
  *
  * @param home the quoted schema of the functions
  */
 public record PostgresExpiry(
     Connection connection, String table, String home, boolean isPartitioned) {
   /**
-   * Finds the schema of an outbox's functions, and whether its table is partitioned. The functions must be on the search path, or have the same owner as the table. They have the same owner if the table's owner ran the migrations.
+   * Finds the schema of an outbox's functions, and whether its table is partitioned. The functions
+   * must be on the search path, or have the same owner as the table. They have the same owner if
+   * the table's owner ran the migrations.
    */
   private static final String DESCRIBE =
       """
@@ -23,7 +26,10 @@ public record PostgresExpiry(
       ORDER BY pronamespace = relnamespace DESC, pg_catalog.pg_function_is_visible(function.oid) DESC LIMIT 1
       """;
 
-  /** Looks up the outbox with this table name. The name is parsed as in an SQL statement, so it can have a schema and quotes. */
+  /**
+   * Looks up the outbox with this table name. The name is parsed as in an SQL statement, so it can
+   * have a schema and quotes.
+   */
   public static PostgresExpiry of(Connection connection, String table) throws SQLException {
     return Queries.query(
             connection,

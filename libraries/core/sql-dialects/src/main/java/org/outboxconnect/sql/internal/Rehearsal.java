@@ -48,7 +48,10 @@ public record Rehearsal(Table outbox) {
   }
 
   /**
-   * Runs the statements like {@link #run}, but tolerates a login that may only read. Such a login cannot try the statements that write. On MySQL, this method then checks whether the binary log is on with {@code binlog_format=STATEMENT}, which would make the server reject those statements.
+   * Runs the statements like {@link #run}, but tolerates a login that may only read. Such a login
+   * cannot try the statements that write. On MySQL, this method then checks whether the binary log
+   * is on with {@code binlog_format=STATEMENT}, which would make the server reject those
+   * statements.
    */
   public Optional<Finding> runAsFarAsAllowed(Sql sql) throws SQLException {
     try {

@@ -24,7 +24,10 @@ public record RelayName(String instance, int destination) {
         : new RelayName(column, 0);
   }
 
-  /** Returns the value to store in the column. A long name is cut off, so that the value fits into the column's 300 characters. */
+  /**
+   * Returns the value to store in the column. A long name is cut off, so that the value fits into
+   * the column's 300 characters.
+   */
   public String column() {
     return "%.280s to:%08x".formatted(instance, destination);
   }

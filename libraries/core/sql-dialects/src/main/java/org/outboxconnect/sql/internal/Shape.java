@@ -28,8 +28,10 @@ final class Shape {
   private Shape() {}
 
   /**
-   * Whether the existing table may have been created by the migrations. The check is lenient, because users add columns and widen types. The table must not be a view, and the columns that the definition declares as
-   * numbers must be numeric. If the table lacks a column of the definition, more than half of the table's own columns must be in the definition.
+   * Whether the existing table may have been created by the migrations. The check is lenient,
+   * because users add columns and widen types. The table must not be a view, and the columns that
+   * the definition declares as numbers must be numeric. If the table lacks a column of the
+   * definition, more than half of the table's own columns must be in the definition.
    */
   static boolean matches(Sql sql, Definition definition) throws SQLException {
     return sql.read(

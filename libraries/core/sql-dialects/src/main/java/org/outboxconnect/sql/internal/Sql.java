@@ -26,9 +26,9 @@ import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * Runs statements on a connection. If a parameter is a {@link Collection}, each of its elements fills one placeholder. The
- * exceptions that this class throws have the SQLSTATE of their {@link SqlFailure}, and their
- * messages quote no values from statements or rows.
+ * Runs statements on a connection. If a parameter is a {@link Collection}, each of its elements
+ * fills one placeholder. The exceptions that this class throws have the SQLSTATE of their {@link
+ * SqlFailure}, and their messages quote no values from statements or rows.
  *
  * @param pinsReads whether a query on a connection in autocommit is wrapped in a transaction, so
  *     that it reaches the primary server; see {@link #readingPrimary}
@@ -36,7 +36,8 @@ import org.outboxconnect.storeadmin.Finding;
 public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) {
 
   /**
-   * The rule name of the {@link Finding} that reports a read-only server. That problem can end by itself, when a failover leads to a writable server.
+   * The rule name of the {@link Finding} that reports a read-only server. That problem can end by
+   * itself, when a failover leads to a writable server.
    */
   public static final String READ_ONLY_RULE = "read-only-server";
 
@@ -78,14 +79,17 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
   }
 
   /**
-   * Returns a copy whose queries always reach the primary server. A MySQL proxy may send a query to a replica, unless the query is in a transaction. On MySQL, the copy therefore wraps its queries in transactions. Use it only for a connection whose transactions this library controls.
+   * Returns a copy whose queries always reach the primary server. A MySQL proxy may send a query to
+   * a replica, unless the query is in a transaction. On MySQL, the copy therefore wraps its queries
+   * in transactions. Use it only for a connection whose transactions this library controls.
    */
   public Sql readingPrimary() {
     return new Sql(connection, dialect, dialect instanceof MySqlDialect);
   }
 
   /**
-   * Runs several queries. If they need a transaction to reach the primary server (see {@link #readingPrimary}), they all share one transaction. The queries must not lock or change rows.
+   * Runs several queries. If they need a transaction to reach the primary server (see {@link
+   * #readingPrimary}), they all share one transaction. The queries must not lock or change rows.
    */
   @SuppressWarnings({"try", "UnusedVariable"})
   public <T> T read(SqlDatabase.Work<T> queries) throws SQLException {
@@ -139,7 +143,8 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
   }
 
   /**
-   * Runs a query, and returns the first column of its first row. The result is empty if that value is NULL, or if there is no row.
+   * Runs a query, and returns the first column of its first row. The result is empty if that value
+   * is NULL, or if there is no row.
    */
   public Optional<Long> number(String sql, @Nullable Object... parameters) throws SQLException {
     RowMapper<Optional<Long>> first =
@@ -202,7 +207,8 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
   }
 
   /**
-   * Returns the exception to throw in place of the driver's exception. The driver's exception is not thrown itself, because its message may reveal the values of a row.
+   * Returns the exception to throw in place of the driver's exception. The driver's exception is
+   * not thrown itself, because its message may reveal the values of a row.
    */
   public SQLException translate(SQLException error) {
     SqlFailure failure = dialect.classify(error);
@@ -246,7 +252,10 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
         .replaceFirst("; SQL statement:$|\\.$", "");
   }
 
-  /** Returns a hint on what an operator can do about a failure, or an empty string if there is no hint for it. */
+  /**
+   * Returns a hint on what an operator can do about a failure, or an empty string if there is no
+   * hint for it.
+   */
   public static String hint(SqlFailure failure) {
     return switch (failure) {
       case MISSING_TABLE, MISSING_COLUMN -> "run outboxctl install";

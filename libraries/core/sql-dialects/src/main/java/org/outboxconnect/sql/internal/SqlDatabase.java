@@ -13,7 +13,10 @@ import javax.sql.DataSource;
 import org.outboxconnect.sql.SqlFailure;
 
 /**
- * Runs short pieces of work in autocommit mode, at the isolation level READ COMMITTED. At that level, a statement takes no gap locks and sees no uncommitted rows. This class can be used with connection pools and proxies, because the work does not rely on the state of a database session, and because its queries always reach the primary server. Thread-safe.
+ * Runs short pieces of work in autocommit mode, at the isolation level READ COMMITTED. At that
+ * level, a statement takes no gap locks and sees no uncommitted rows. This class can be used with
+ * connection pools and proxies, because the work does not rely on the state of a database session,
+ * and because its queries always reach the primary server. Thread-safe.
  */
 public final class SqlDatabase implements AutoCloseable {
 
@@ -32,7 +35,9 @@ public final class SqlDatabase implements AutoCloseable {
   private final Deque<Idle> idle = new ConcurrentLinkedDeque<>();
 
   /**
-   * Creates an instance. If the data source is a {@link UrlDataSource}, this instance keeps the connections open for reuse. Any other data source is assumed to be a pool. A connection then goes back to the pool right after each piece of work, with its settings restored.
+   * Creates an instance. If the data source is a {@link UrlDataSource}, this instance keeps the
+   * connections open for reuse. Any other data source is assumed to be a pool. A connection then
+   * goes back to the pool right after each piece of work, with its settings restored.
    *
    * @param timeout how long to wait for each response from the database; zero for the data source's
    *     own setting
@@ -57,7 +62,8 @@ public final class SqlDatabase implements AutoCloseable {
     for (;
         last != null && System.nanoTime() - last.sinceNanos > IDLE_NANOS;
         last = idle.pollFirst()) {
-      // Do not reuse a connection that has been idle this long, because the server or a firewall may have dropped it.
+      // Do not reuse a connection that has been idle this long, because the server or a firewall
+      // may have dropped it.
       close(last.sql.connection());
     }
     Connection connection = last == null ? source.getConnection() : last.sql.connection();
@@ -97,7 +103,9 @@ public final class SqlDatabase implements AutoCloseable {
   }
 
   /**
-   * Makes the pool discard a connection. After a switchover, the pool's connections lead to the former primary, which is read-only. Without this method, the pool would keep lending those connections until they expire.
+   * Makes the pool discard a connection. After a switchover, the pool's connections lead to the
+   * former primary, which is read-only. Without this method, the pool would keep lending those
+   * connections until they expire.
    */
   private static void evict(Connection connection) {
     try (connection;
@@ -111,7 +119,10 @@ public final class SqlDatabase implements AutoCloseable {
     }
   }
 
-  /** A piece of work that runs its statements on a plain JDBC connection, so that the database needs no dialect. */
+  /**
+   * A piece of work that runs its statements on a plain JDBC connection, so that the database needs
+   * no dialect.
+   */
   @FunctionalInterface
   public interface Borrower<T> {
     T on(Connection connection) throws SQLException;

@@ -63,8 +63,10 @@ record SqliteDialect() implements SqlDialect {
   }
 
   /**
-   * Warns if the connection's transactions begin without SQLite's write lock. Such a transaction fails if the relay writes between the transaction's first read and its first write. A connection in autocommit
-   * is exempt: it belongs to the relay or to a tool, and begins no transaction.
+   * Warns if the connection's transactions begin without SQLite's write lock. Such a transaction
+   * fails if the relay writes between the transaction's first read and its first write. A
+   * connection in autocommit is exempt: it belongs to the relay or to a tool, and begins no
+   * transaction.
    */
   @Override
   public List<Finding> check(Connection connection, List<String> tables) throws SQLException {
@@ -100,7 +102,9 @@ record SqliteDialect() implements SqlDialect {
   }
 
   /**
-   * Returns no locking clause. SQLite does not need to lock the rows that a transaction reads. If another transaction writes after that read, the reading transaction fails as soon as it tries to write.
+   * Returns no locking clause. SQLite does not need to lock the rows that a transaction reads. If
+   * another transaction writes after that read, the reading transaction fails as soon as it tries
+   * to write.
    */
   @Override
   public String forUpdate() {

@@ -31,7 +31,8 @@ public record Table(@Nullable String schema, String name) {
   }
 
   /**
-   * Parses the name of an outbox, and rejects a name that is too long or reserved. The length is limited because the names of the outbox's other tables add a suffix to this name.
+   * Parses the name of an outbox, and rejects a name that is too long or reserved. The length is
+   * limited because the names of the outbox's other tables add a suffix to this name.
    */
   public static Table outbox(String text) {
     Table table = parse(text);
@@ -47,7 +48,10 @@ public record Table(@Nullable String schema, String name) {
     return table;
   }
 
-  /** Returns the table {@code inbox} in the given schema. If the schema is null, the table is in the connection's default schema. */
+  /**
+   * Returns the table {@code inbox} in the given schema. If the schema is null, the table is in the
+   * connection's default schema.
+   */
   public static Table inbox(@Nullable String schema) {
     return parse(schema == null ? "inbox" : schema + ".inbox");
   }
@@ -60,7 +64,10 @@ public record Table(@Nullable String schema, String name) {
             .formatted(MAX_OUTBOX_LENGTH));
   }
 
-  /** Returns the table in the same schema whose name is this table's name, an underscore and the suffix. */
+  /**
+   * Returns the table in the same schema whose name is this table's name, an underscore and the
+   * suffix.
+   */
   public Table with(String suffix) {
     return new Table(schema, name + "_" + suffix);
   }

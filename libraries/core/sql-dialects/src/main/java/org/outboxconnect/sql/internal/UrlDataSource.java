@@ -100,7 +100,8 @@ public final class UrlDataSource implements DataSource {
   }
 
   /**
-   * Converts a connection failure to an exception that omits the URL's parameters. Some drivers include the whole URL in their error message, and its parameters can contain secrets.
+   * Converts a connection failure to an exception that omits the URL's parameters. Some drivers
+   * include the whole URL in their error message, and its parameters can contain secrets.
    */
   private SQLException explain(Exception failure) {
     String reason =

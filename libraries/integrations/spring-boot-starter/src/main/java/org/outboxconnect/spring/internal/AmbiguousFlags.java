@@ -7,8 +7,10 @@ import org.springframework.core.convert.ConversionException;
 import org.springframework.core.env.Environment;
 
 /**
- * Warns about a boolean property that the starter reads differently than Spring's binding does. Examples are the value {@code yes}, and {@code true} with a trailing space. The starter does not switch to
- * Spring's interpretation, because upgrading the starter must not turn a feature on or off.
+ * Warns about a boolean property that the starter reads differently than Spring's binding does.
+ * Examples are the value {@code yes}, and {@code true} with a trailing space. The starter does not
+ * switch to Spring's interpretation, because upgrading the starter must not turn a feature on or
+ * off.
  */
 final class AmbiguousFlags {
 

@@ -8,7 +8,10 @@ public final class BeanNames {
 
   private BeanNames() {}
 
-  /** Returns the name that one of the starter's beans has in this application. That is its usual name, unless the bean has been renamed to avoid a conflict. */
+  /**
+   * Returns the name that one of the starter's beans has in this application. That is its usual
+   * name, unless the bean has been renamed to avoid a conflict.
+   */
   public static String of(String usual, BeanFactory beans) {
     return beans.containsBean(alternative(usual)) ? alternative(usual) : usual;
   }

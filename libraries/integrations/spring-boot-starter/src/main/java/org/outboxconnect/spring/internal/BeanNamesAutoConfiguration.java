@@ -17,9 +17,12 @@ import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.util.ClassUtils;
 
 /**
- * Renames a bean of the starter if the application has a bean of the same name. That can happen if the application has its own outbox. The starter cannot simply choose a free name, because a {@code @Bean} method has a fixed name. The renaming therefore takes two steps. First, {@code Vacate} gives the application's bean definition a temporary name. Once
- * the starter's beans are registered, {@code Restore} renames the starter's bean, and gives the
- * application's bean its name back.
+ * Renames a bean of the starter if the application has a bean of the same name. That can happen if
+ * the application has its own outbox. The starter cannot simply choose a free name, because a
+ * {@code @Bean} method has a fixed name. The renaming therefore takes two steps. First, {@code
+ * Vacate} gives the application's bean definition a temporary name. Once the starter's beans are
+ * registered, {@code Restore} renames the starter's bean, and gives the application's bean its name
+ * back.
  */
 @AutoConfiguration(
     beforeName = {
@@ -61,7 +64,8 @@ public final class BeanNamesAutoConfiguration {
     public void registerBeanDefinitions(AnnotationMetadata unused, BeanDefinitionRegistry beans) {
       if (beans instanceof DefaultListableBeanFactory factory
           && factory.isAllowBeanDefinitionOverriding()) {
-        // Rename nothing. An application that allows bean definition overriding may rely on one bean replacing another bean of the same name.
+        // Rename nothing. An application that allows bean definition overriding may rely on one
+        // bean replacing another bean of the same name.
         return;
       }
       for (String name : USUAL) {
@@ -88,7 +92,9 @@ public final class BeanNamesAutoConfiguration {
     }
 
     /**
-     * Whether the application has its own health indicator or contributor that would appear as {@code outbox} in the health endpoint, as the starter's indicator does. Spring Boot derives that name from the bean name, so beans with different names can still conflict.
+     * Whether the application has its own health indicator or contributor that would appear as
+     * {@code outbox} in the health endpoint, as the starter's indicator does. Spring Boot derives
+     * that name from the bean name, so beans with different names can still conflict.
      */
     private static boolean hasOtherHealthNamedOutbox(BeanFactory beans) {
       return Stream.of("outboxHealthContributor", TEMPORARY + "outbox")

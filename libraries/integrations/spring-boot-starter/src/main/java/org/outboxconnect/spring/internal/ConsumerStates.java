@@ -8,11 +8,15 @@ import org.outboxconnect.client.consumer.InboxListener;
 public interface ConsumerStates {
 
   /**
-   * Returns whether each consumer is running, by the consumer's name. The map omits consumers that were stopped on purpose.
+   * Returns whether each consumer is running, by the consumer's name. The map omits consumers that
+   * were stopped on purpose.
    */
   Map<String, Boolean> running();
 
-  /** Returns why each running consumer is delayed, by the consumer's name. The map omits consumers that are not delayed. */
+  /**
+   * Returns why each running consumer is delayed, by the consumer's name. The map omits consumers
+   * that are not delayed.
+   */
   Map<String, String> delays();
 
   /**

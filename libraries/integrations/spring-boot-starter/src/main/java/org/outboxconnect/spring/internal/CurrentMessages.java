@@ -10,7 +10,10 @@ import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.MessageHandler;
 
 /**
- * Holds the messages that listeners have been given in this thread's inbox transaction. An inbox transaction is the transaction that records consumed messages in the inbox and applies them. The messages remain available until that transaction's callbacks, such as {@code afterCommit}, have also run.
+ * Holds the messages that listeners have been given in this thread's inbox transaction. An inbox
+ * transaction is the transaction that records consumed messages in the inbox and applies them. The
+ * messages remain available until that transaction's callbacks, such as {@code afterCommit}, have
+ * also run.
  */
 public final class CurrentMessages {
 
@@ -18,7 +21,10 @@ public final class CurrentMessages {
 
   private CurrentMessages() {}
 
-  /** Runs a transaction, including its commit, with a new, empty list of current messages. The handlers that {@link #adding} has wrapped fill that list. */
+  /**
+   * Runs a transaction, including its commit, with a new, empty list of current messages. The
+   * handlers that {@link #adding} has wrapped fill that list.
+   */
   public static <T> T collect(Callable<T> transaction) throws Exception {
     List<InboxMessage> outer = MESSAGES.get();
     MESSAGES.set(new ArrayList<>());

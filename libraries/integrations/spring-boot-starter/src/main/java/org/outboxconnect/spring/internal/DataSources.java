@@ -28,7 +28,9 @@ public final class DataSources {
   }
 
   /**
-   * Returns the data source of a transaction manager, if it has one. This method reads the bean property {@code dataSource} by reflection. The JDBC, JPA and Hibernate transaction managers all have that property, but no common interface declares it.
+   * Returns the data source of a transaction manager, if it has one. This method reads the bean
+   * property {@code dataSource} by reflection. The JDBC, JPA and Hibernate transaction managers all
+   * have that property, but no common interface declares it.
    */
   public static Optional<DataSource> of(TransactionManager manager) {
     BeanWrapper properties = PropertyAccessorFactory.forBeanPropertyAccess(manager);

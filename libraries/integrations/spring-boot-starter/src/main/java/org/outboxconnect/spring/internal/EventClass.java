@@ -74,8 +74,9 @@ public final class EventClass {
   }
 
   /**
-   * Returns the topic that the annotation names, with its placeholders resolved. The result is empty if the annotation names no topic. Throws {@link
-   * IllegalArgumentException} for an unknown placeholder.
+   * Returns the topic that the annotation names, with its placeholders resolved. The result is
+   * empty if the annotation names no topic. Throws {@link IllegalArgumentException} for an unknown
+   * placeholder.
    */
   public Optional<String> topic(BeanFactory beans) {
     if (annotation.topic().isEmpty()) {
@@ -120,7 +121,8 @@ public final class EventClass {
   }
 
   /**
-   * Returns the superclass or interface from whose annotation this class inherits its event type. The result is empty if the event type is not inherited.
+   * Returns the superclass or interface from whose annotation this class inherits its event type.
+   * The result is empty if the event type is not inherited.
    */
   public Optional<Class<?>> typeInheritedFrom() {
     return annotation.type().isEmpty() || declarer() == javaType

@@ -8,7 +8,10 @@ import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ReflectionUtils;
 
-/** Converts an ID that the application supplies, such as an aggregate ID, into a string. The string must be stable: the same in every process and in every version of the application. */
+/**
+ * Converts an ID that the application supplies, such as an aggregate ID, into a string. The string
+ * must be stable: the same in every process and in every version of the application.
+ */
 public final class IdText {
   private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
@@ -24,7 +27,9 @@ public final class IdText {
           subject.get() + " is null. [Hint: use a value that is always set]");
     }
     String text = id.toString();
-    // Detect the toString() that the compiler generates for a Java record. That string is not stable: it contains the names of the class and its components, so a rename would change every ID.
+    // Detect the toString() that the compiler generates for a Java record. That string is not
+    // stable: it contains the names of the class and its components, so a rename would change every
+    // ID.
     boolean generated =
         id instanceof Record && text.startsWith(id.getClass().getSimpleName() + "[");
     if (generated && id.getClass().getRecordComponents().length == 1) {
@@ -48,7 +53,9 @@ public final class IdText {
   }
 
   /**
-   * Whether the string looks like the {@code toString()} that Kotlin or Lombok generates. Such a string is not stable either, but this class only warns about it. The string cannot be refused, because every release has accepted such strings as keys.
+   * Whether the string looks like the {@code toString()} that Kotlin or Lombok generates. Such a
+   * string is not stable either, but this class only warns about it. The string cannot be refused,
+   * because every release has accepted such strings as keys.
    */
   private static boolean isGeneratedByKotlinOrLombok(Object id, String text) {
     String opening = id.getClass().getSimpleName() + "(";

@@ -8,7 +8,8 @@ import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.InboxSource;
 
 /**
- * Gives access to the application's {@code @Idempotent} listeners. This interface is for code that must load even if Spring Kafka is not on the class path.
+ * Gives access to the application's {@code @Idempotent} listeners. This interface is for code that
+ * must load even if Spring Kafka is not on the class path.
  */
 public interface IdempotentConsumers {
   /** Describes a listener container whose inbox is in an SQL database. */
@@ -21,23 +22,30 @@ public interface IdempotentConsumers {
   }
 
   /**
-   * Returns the listener containers that must be checked before old inbox rows are pruned. A row must stay as long as Kafka could redeliver its record to one of these containers. For a container that subscribes to a pattern, this method asks Kafka for the
-   * matching topics, and throws if that fails.
+   * Returns the listener containers that must be checked before old inbox rows are pruned. A row
+   * must stay as long as Kafka could redeliver its record to one of these containers. For a
+   * container that subscribes to a pattern, this method asks Kafka for the matching topics, and
+   * throws if that fails.
    */
   List<Reader> readers();
 
   /**
-   * Returns a message for each problem that could make a listener skip a record that it has not applied. Each message also suggests a safe alternative.
+   * Returns a message for each problem that could make a listener skip a record that it has not
+   * applied. Each message also suggests a safe alternative.
    */
   List<String> unsafe();
 
   /**
-   * Calls the listeners of the record's topic, and returns whether the topic has any listeners. The test kit, our library for an application's tests, uses this method to deliver records without Kafka.
+   * Calls the listeners of the record's topic, and returns whether the topic has any listeners. The
+   * test kit, our library for an application's tests, uses this method to deliver records without
+   * Kafka.
    */
   boolean deliver(ConsumerRecord<Object, Object> record);
 
   /**
-   * Calls the listeners of the message's topic, and returns whether the topic has any listeners. For each listener, the message is first converted with the deserializers of that listener's container. The test kit uses this method.
+   * Calls the listeners of the message's topic, and returns whether the topic has any listeners.
+   * For each listener, the message is first converted with the deserializers of that listener's
+   * container. The test kit uses this method.
    */
   boolean deliver(InboxMessage message);
 }

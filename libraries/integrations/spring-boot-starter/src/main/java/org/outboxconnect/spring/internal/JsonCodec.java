@@ -26,7 +26,9 @@ public final class JsonCodec {
   }
 
   /**
-   * Creates a codec that uses the application's mapper bean, and prefers Jackson 3 to Jackson 2. If there is no mapper bean, the codec uses a default mapper. Like Spring Boot's mapper, that default ignores unknown fields.
+   * Creates a codec that uses the application's mapper bean, and prefers Jackson 3 to Jackson 2. If
+   * there is no mapper bean, the codec uses a default mapper. Like Spring Boot's mapper, that
+   * default ignores unknown fields.
    */
   public static JsonCodec of(BeanFactory beans) {
     ClassLoader loader = JsonCodec.class.getClassLoader();
@@ -41,7 +43,10 @@ public final class JsonCodec {
     String missing = "Events need Jackson. [Hint: add spring-boot-starter-json]";
     return new JsonCodec(
         payload -> {
-          // Jackson is missing. Call the default serializer of the library outbox-client, which then throws an exception that names the missing dependency. The user sees that message. The user would not see the message of the IllegalStateException below, because outbox-client hides the exception messages of custom serializers such as this lambda.
+          // Jackson is missing. Call the default serializer of the library outbox-client, which
+          // then throws an exception that names the missing dependency. The user sees that message.
+          // The user would not see the message of the IllegalStateException below, because
+          // outbox-client hides the exception messages of custom serializers such as this lambda.
           OutboxEvent.builder().payload(payload);
           throw new IllegalStateException(missing);
         },

@@ -16,7 +16,9 @@ public final class MeterNames {
   private MeterNames() {}
 
   /**
-   * Returns the usual name if no meter in the registry has it. If the name is taken, returns it with the prefix {@code outbox.connect} in place of {@code outbox}. Later calls for the same name and registry return the result of the first call.
+   * Returns the usual name if no meter in the registry has it. If the name is taken, returns it
+   * with the prefix {@code outbox.connect} in place of {@code outbox}. Later calls for the same
+   * name and registry return the result of the first call.
    */
   public static synchronized String of(String usual, MeterRegistry registry) {
     return CHOSEN

@@ -93,13 +93,17 @@ public class OutboxProperties {
     hasOwnTable = true;
   }
 
-  /** Whether the property {@code outbox.table} has been set, even if it was set to the default name. */
+  /**
+   * Whether the property {@code outbox.table} has been set, even if it was set to the default name.
+   */
   public boolean namesTable() {
     return hasOwnTable;
   }
 
   /**
-   * Returns the table's name with each part quoted, for use in SQL. The quotes make SQL use the same table as the writer. The writer preserves the case of a name, whereas SQL folds the case of an unquoted name.
+   * Returns the table's name with each part quoted, for use in SQL. The quotes make SQL use the
+   * same table as the writer. The writer preserves the case of a name, whereas SQL folds the case
+   * of an unquoted name.
    */
   public String quotedTable() {
     return NAME_PART

@@ -16,7 +16,10 @@ import org.springframework.util.unit.DataSize;
 public record PayloadStoreProperties(
     @DefaultValue("900000B") DataSize threshold, @DefaultValue("64MB") DataSize maxSize) {
 
-  /** Rejects a negative threshold, and a maximum size that is below one byte or too large for a byte array. */
+  /**
+   * Rejects a negative threshold, and a maximum size that is below one byte or too large for a byte
+   * array.
+   */
   public PayloadStoreProperties {
     if (threshold.isNegative() || maxSize.toBytes() < 1 || maxSize.toGigabytes() >= 2) {
       throw new IllegalArgumentException(

@@ -5,7 +5,9 @@ import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.util.ClassUtils;
 
 /**
- * Warns about listeners that may write through R2DBC. The starter writes an event's inbox row in a JDBC transaction. Writes through R2DBC do not join that transaction, so a retry can apply them twice.
+ * Warns about listeners that may write through R2DBC. The starter writes an event's inbox row in a
+ * JDBC transaction. Writes through R2DBC do not join that transaction, so a retry can apply them
+ * twice.
  */
 public final class ReactiveWork {
 

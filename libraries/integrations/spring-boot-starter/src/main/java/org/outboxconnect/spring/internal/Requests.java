@@ -5,7 +5,10 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 
 /**
- * Detects whether the record that is being sent is a <i>request</i>: a record for which a {@code ReplyingKafkaTemplate} awaits a reply. This class searches the call stack for that template. Checking the record's reply headers instead would be unreliable, because their names can be changed, and forwarded records have them too.
+ * Detects whether the record that is being sent is a <i>request</i>: a record for which a {@code
+ * ReplyingKafkaTemplate} awaits a reply. This class searches the call stack for that template.
+ * Checking the record's reply headers instead would be unreliable, because their names can be
+ * changed, and forwarded records have them too.
  */
 public final class Requests {
 
@@ -22,9 +25,9 @@ public final class Requests {
   private Requests() {}
 
   /**
-   * Runs a send, and notes for its duration whether the record can be a request. A request always has a header with a correlation ID. If the record has no headers
-   * other than trace headers, it cannot be a request, so {@link #isSending} skips its slow search
-   * of the stack during that send.
+   * Runs a send, and notes for its duration whether the record can be a request. A request always
+   * has a header with a correlation ID. If the record has no headers other than trace headers, it
+   * cannot be a request, so {@link #isSending} skips its slow search of the stack during that send.
    */
   public static <T> T send(Stream<String> headers, Callable<T> send) throws Exception {
     boolean outer = IS_POSSIBLE.get();

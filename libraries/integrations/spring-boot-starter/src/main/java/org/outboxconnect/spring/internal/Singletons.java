@@ -4,7 +4,10 @@ import java.util.function.Predicate;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 
-/** Inspects the application's beans at startup. A bean that cannot be inspected does not make the startup fail. */
+/**
+ * Inspects the application's beans at startup. A bean that cannot be inspected does not make the
+ * startup fail.
+ */
 public final class Singletons {
   private Singletons() {}
 

@@ -11,8 +11,10 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Lists every non-public field and method of Spring that the starter accesses by reflection. Some features first use such a member only after the application has started. Those features call {@link #verify} during startup, so that a missing member is noticed early. Classes are named in strings, because most of them belong to optional
- * dependencies.
+ * Lists every non-public field and method of Spring that the starter accesses by reflection. Some
+ * features first use such a member only after the application has started. Those features call
+ * {@link #verify} during startup, so that a missing member is noticed early. Classes are named in
+ * strings, because most of them belong to optional dependencies.
  */
 public enum SpringInternals {
   ROUTER_TARGET("jdbc.datasource.lookup.AbstractRoutingDataSource", "determineTargetDataSource()"),
@@ -24,7 +26,8 @@ public enum SpringInternals {
   SET_CONNECTION("jdbc.datasource.ConnectionHolder", "setConnection(Connection)"),
   MANAGER_NAME("transaction.interceptor.TransactionAspectSupport", "transactionManagerBeanName"),
   /**
-   * Returns the {@code ClientSession} of a MongoDB transaction. Spring Data's public API does not return that session. It only binds the session to Spring Data's own proxies.
+   * Returns the {@code ClientSession} of a MongoDB transaction. Spring Data's public API does not
+   * return that session. It only binds the session to Spring Data's own proxies.
    */
   MONGO_SESSION("data.mongodb.MongoResourceHolder", "getSession()"),
   TEMPLATE_ROUTES("kafka.core.RoutingKafkaTemplate", "factoryMatchers"),

@@ -30,7 +30,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.ClassUtils;
 
 /**
- * Runs an action before each statement of one transaction, whether the statement uses Spring's connection or comes from Hibernate. The hook never takes a connection on its own initiative, because a lazy data source must not choose its database before the application's first statement.
+ * Runs an action before each statement of one transaction, whether the statement uses Spring's
+ * connection or comes from Hibernate. The hook never takes a connection on its own initiative,
+ * because a lazy data source must not choose its database before the application's first statement.
  */
 public final class StatementHook implements InvocationHandler, TransactionSynchronization {
 
@@ -66,7 +68,9 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
    * Installs the action in the manager's current transaction. It does nothing unless that
    * transaction has a connection of this data source.
    *
-   * @param runsEarly whether to also run the action at once if Hibernate already has its connection. The hook does not see statements that run in Hibernate's {@code Session.doWork}, so only an early run is certain to precede them
+   * @param runsEarly whether to also run the action at once if Hibernate already has its
+   *     connection. The hook does not see statements that run in Hibernate's {@code
+   *     Session.doWork}, so only an early run is certain to precede them
    */
   public static void install(
       PlatformTransactionManager manager, DataSource source, Action action, boolean runsEarly) {
@@ -117,7 +121,8 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
     } else if (name.equals("getTargetConnection")) {
       return original.getConnection();
     } else if (name.equals("close") && hasEnded) {
-      // Ignore a close() that a transaction callback calls after the transaction has ended. The transaction manager closes the original connection itself.
+      // Ignore a close() that a transaction callback calls after the transaction has ended. The
+      // transaction manager closes the original connection itself.
       return null;
     } else if (STATEMENTS.contains(name)) {
       fire();
@@ -143,7 +148,9 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
   }
 
   /**
-   * Makes Spring complete a transaction's hooks in reverse order of their installation. Each hook restores the connection that it has replaced. The first hook has replaced the real connection, so it must come last.
+   * Makes Spring complete a transaction's hooks in reverse order of their installation. Each hook
+   * restores the connection that it has replaced. The first hook has replaced the real connection,
+   * so it must come last.
    */
   @Override
   public int getOrder() {
@@ -151,7 +158,8 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
   }
 
   /**
-   * Runs the hook before Hibernate's statements, which do not use Spring's connection holder. Only this nested class needs Hibernate on the class path.
+   * Runs the hook before Hibernate's statements, which do not use Spring's connection holder. Only
+   * this nested class needs Hibernate on the class path.
    */
   private static final class HibernateStatements implements SessionEventListener {
     private static final long serialVersionUID = 1L;

@@ -18,7 +18,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.PropertySource;
 
 /**
- * Logs the {@code outbox.*} properties that nothing binds, which are usually typing errors. Such a property does not make the startup fail, because an application may read such a property itself.
+ * Logs the {@code outbox.*} properties that nothing binds, which are usually typing errors. Such a
+ * property does not make the startup fail, because an application may read such a property itself.
  */
 public final class UnknownProperties implements SmartInitializingSingleton {
 
@@ -38,7 +39,8 @@ public final class UnknownProperties implements SmartInitializingSingleton {
   @Override
   public void afterSingletonsInstantiated() {
     AmbiguousFlags.warn(context.getEnvironment());
-    // Instantiate the starter's @ConfigurationProperties beans. With lazy initialization, their properties may not be bound yet, and would then be reported as unknown.
+    // Instantiate the starter's @ConfigurationProperties beans. With lazy initialization, their
+    // properties may not be bound yet, and would then be reported as unknown.
     for (String name : context.getBeanNamesForAnnotation(ConfigurationProperties.class)) {
       if (name.startsWith("outbox")) {
         context.getBean(name);

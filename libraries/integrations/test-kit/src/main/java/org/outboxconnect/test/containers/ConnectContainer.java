@@ -11,7 +11,10 @@ import org.testcontainers.containers.wait.strategy.Wait;
 import org.testcontainers.images.builder.Transferable;
 import org.testcontainers.utility.DockerImageName;
 
-/** A container that runs a Kafka Connect worker in distributed mode, from Apache Kafka's image. The Outbox Connect plugins are installed from an archive that is a resource of this jar. */
+/**
+ * A container that runs a Kafka Connect worker in distributed mode, from Apache Kafka's image. The
+ * Outbox Connect plugins are installed from an archive that is a resource of this jar.
+ */
 final class ConnectContainer extends GenericContainer<ConnectContainer> {
 
   static final Duration TIMEOUT = Duration.ofMinutes(3);

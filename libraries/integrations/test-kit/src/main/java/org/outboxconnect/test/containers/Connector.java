@@ -14,7 +14,10 @@ import java.sql.SQLException;
 import java.util.Map;
 import org.outboxconnect.contract.internal.Queries;
 
-/** Creates the CDC connector from its preset, and waits until the connector reads its replication slot. */
+/**
+ * Creates the CDC connector from its preset, and waits until the connector reads its replication
+ * slot.
+ */
 final class Connector {
 
   private final HttpClient http =
@@ -40,7 +43,8 @@ final class Connector {
   }
 
   /**
-   * Merges the settings into the preset. The merge runs in PostgreSQL, so that this class needs no JSON library.
+   * Merges the settings into the preset. The merge runs in PostgreSQL, so that this class needs no
+   * JSON library.
    */
   private String configuration(Map<String, String> settings) throws IOException, SQLException {
     try (InputStream preset = ConnectContainer.resource("outbox-cdc.json")) {

@@ -26,8 +26,9 @@ import org.testcontainers.utility.DockerImageName;
 import org.testcontainers.utility.TestcontainersConfiguration;
 
 /**
- * Runs PostgreSQL, Kafka and Kafka Connect with a CDC relay in containers, for tests. After {@link #start()}, an event
- * that is committed to table {@code outbox} arrives in topic {@code <aggregate type>.events}.
+ * Runs PostgreSQL, Kafka and Kafka Connect with a CDC relay in containers, for tests. After {@link
+ * #start()}, an event that is committed to table {@code outbox} arrives in topic {@code <aggregate
+ * type>.events}.
  *
  * <p>{@link #postgres()} and {@link #kafka()} are Testcontainers' own classes, so Spring Boot's
  * {@code @ServiceConnection} accepts them. Needs {@code testcontainers-postgresql} and {@code
@@ -61,8 +62,8 @@ public final class OutboxContainers implements Startable {
   }
 
   /**
-   * Uses the given images, which must have the same layout as the images {@code postgres} and {@code apache/kafka}. The Kafka image
-   * also runs the Connect worker.
+   * Uses the given images, which must have the same layout as the images {@code postgres} and
+   * {@code apache/kafka}. The Kafka image also runs the Connect worker.
    */
   public OutboxContainers(String postgresImage, String kafkaImage) {
     DockerImageName kafkaName =
@@ -95,7 +96,9 @@ public final class OutboxContainers implements Startable {
   }
 
   /**
-   * Makes {@link #start()} leave the database empty, and not start the relay. Use this if the application runs the migrations with Flyway, which expects an empty schema on its first run. Call {@link #startRelay()} once the application has run the outbox migrations.
+   * Makes {@link #start()} leave the database empty, and not start the relay. Use this if the
+   * application runs the migrations with Flyway, which expects an empty schema on its first run.
+   * Call {@link #startRelay()} once the application has run the outbox migrations.
    */
   public synchronized OutboxContainers withEmptyDatabase() {
     installsSchema = false;
@@ -204,7 +207,10 @@ public final class OutboxContainers implements Startable {
   }
 
   /**
-   * Whether a container engine, such as Docker, is available. Spring Boot asks each {@code @ServiceConnection} container for its image name even if the test was skipped, and Testcontainers needs an engine to answer. The Kafka and PostgreSQL containers below therefore call this method first, and return their default image name if there is no engine.
+   * Whether a container engine, such as Docker, is available. Spring Boot asks each
+   * {@code @ServiceConnection} container for its image name even if the test was skipped, and
+   * Testcontainers needs an engine to answer. The Kafka and PostgreSQL containers below therefore
+   * call this method first, and return their default image name if there is no engine.
    */
   private static boolean hasEngine() {
     return DockerClientFactory.instance().isDockerAvailable();

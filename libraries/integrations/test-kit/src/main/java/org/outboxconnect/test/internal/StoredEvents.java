@@ -13,7 +13,10 @@ import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.records.internal.header.Envelopes;
 import org.outboxconnect.test.CommittedEvent;
 
-/** Converts rows of the outbox table to {@link CommittedEvent} objects. It decodes a row's payload and headers in the same way as a relay. */
+/**
+ * Converts rows of the outbox table to {@link CommittedEvent} objects. It decodes a row's payload
+ * and headers in the same way as a relay.
+ */
 public final class StoredEvents {
   private StoredEvents() {}
 

@@ -24,10 +24,10 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * An {@link Outbox} without a database, for unit tests and Spring Boot test slices. It serializes and validates
- * events as the real outbox does, but needs no transaction. If an event is published in a
- * transaction that rolls back, the event disappears. Payloads keep the whitespace and member order
- * that the JSON mapper wrote, because no database normalizes them. Thread-safe.
+ * An {@link Outbox} without a database, for unit tests and Spring Boot test slices. It serializes
+ * and validates events as the real outbox does, but needs no transaction. If an event is published
+ * in a transaction that rolls back, the event disappears. Payloads keep the whitespace and member
+ * order that the JSON mapper wrote, because no database normalizes them. Thread-safe.
  */
 public final class InMemoryOutbox implements Outbox {
 
@@ -40,7 +40,10 @@ public final class InMemoryOutbox implements Outbox {
     this(new StaticListableBeanFactory());
   }
 
-  /** Uses the application's JSON mapper, {@link OutboxWriter} and {@link EventHeaders} beans, if it has them. */
+  /**
+   * Uses the application's JSON mapper, {@link OutboxWriter} and {@link EventHeaders} beans, if it
+   * has them.
+   */
   InMemoryOutbox(BeanFactory beans) {
     codec = JsonCodec.of(beans);
     OutboxWriter writer =
@@ -97,7 +100,10 @@ public final class InMemoryOutbox implements Outbox {
         StandardCharsets.UTF_8.encode(event.aggregateId()));
   }
 
-  /** Returns the events of a Java class, deserialized as instances of that class. They are selected as in {@link OutboxTester#committed(Class)}. */
+  /**
+   * Returns the events of a Java class, deserialized as instances of that class. They are selected
+   * as in {@link OutboxTester#committed(Class)}.
+   */
   public <T> List<T> committed(Class<T> type) {
     return TypedEvents.read(committed(), type, codec);
   }
@@ -110,7 +116,10 @@ public final class InMemoryOutbox implements Outbox {
     return TypedEvents.read(committed(), topic, type, codec);
   }
 
-  /** Returns all events in the order in which they were published, including those of a transaction that is still open. */
+  /**
+   * Returns all events in the order in which they were published, including those of a transaction
+   * that is still open.
+   */
   public List<CommittedEvent> committed() {
     return List.copyOf(events);
   }

@@ -10,7 +10,8 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
 
 /**
- * Defines the beans that the annotation {@code AutoConfigureInMemoryOutbox} imports. This class is not annotated as a Spring component, so that the application's component scan does not find it.
+ * Defines the beans that the annotation {@code AutoConfigureInMemoryOutbox} imports. This class is
+ * not annotated as a Spring component, so that the application's component scan does not find it.
  */
 final class InMemoryOutboxBeans {
 

@@ -46,8 +46,10 @@ public final class OutboxTester {
   }
 
   /**
-   * Returns the committed events of a Java class in commit order, deserialized with the application's JSON mapper. If the class has no {@code @AggregateEvent}, an event matches if its header {@code __TypeId__} or its event type has the class's simple name. A sealed type includes its subtypes. Tombstones are left
-   * out.
+   * Returns the committed events of a Java class in commit order, deserialized with the
+   * application's JSON mapper. If the class has no {@code @AggregateEvent}, an event matches if its
+   * header {@code __TypeId__} or its event type has the class's simple name. A sealed type includes
+   * its subtypes. Tombstones are left out.
    *
    * @throws AssertionError if the test's own transaction is still open
    */

@@ -6,7 +6,9 @@ import org.springframework.test.context.TestContextAnnotationUtils;
 import org.springframework.test.context.TestExecutionListener;
 
 /**
- * Makes each test method see only its own events. In a test class with {@link AutoConfigureOutboxTester}, this listener starts a new recorder for each test method. In a test class with {@link AutoConfigureInMemoryOutbox}, it clears the outbox before each test method.
+ * Makes each test method see only its own events. In a test class with {@link
+ * AutoConfigureOutboxTester}, this listener starts a new recorder for each test method. In a test
+ * class with {@link AutoConfigureInMemoryOutbox}, it clears the outbox before each test method.
  */
 final class RecordingListener implements TestExecutionListener, Ordered {
 

@@ -20,9 +20,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the <i>drain</i>, which is the phase in which a closing relay publishes the events that were committed before the close. This class also reports the events that the relay leaves unpublished. The relay stops reading as soon as one read reaches the end of the outbox, so writers that keep adding events cannot prolong the drain. A <i>session</i> is the
- * relay's access to the outbox ({@link StoreSession}), and a <i>peer</i> is another live relay of
- * the same outbox.
+ * Tracks the <i>drain</i>, which is the phase in which a closing relay publishes the events that
+ * were committed before the close. This class also reports the events that the relay leaves
+ * unpublished. The relay stops reading as soon as one read reaches the end of the outbox, so
+ * writers that keep adding events cannot prolong the drain. A <i>session</i> is the relay's access
+ * to the outbox ({@link StoreSession}), and a <i>peer</i> is another live relay of the same outbox.
  */
 final class Drain {
 
@@ -62,12 +64,14 @@ final class Drain {
 
   private @Nullable Object call(StoreSession target, Method method, Object @Nullable [] arguments)
       throws Throwable {
-    // Note before the call whether the drain has begun. A read that began before the drain can miss the last commit, so such a read does not prove that all events have been read.
+    // Note before the call whether the drain has begun. A read that began before the drain can miss
+    // the last commit, so such a read does not prove that all events have been read.
     boolean isDraining = hasBegun;
     if (isDraining && method.getName().equals("awaitCommit")) {
       return true;
     } else if (method.getName().equals("rescan")) {
-      // A rescan makes the next reads consider all unpublished events again, including those whose sends were cancelled. So there may be more to read, even if a read has reached the end.
+      // A rescan makes the next reads consider all unpublished events again, including those whose
+      // sends were cancelled. So there may be more to read, even if a read has reached the end.
       hasReadAll = false;
     }
     try {
@@ -122,7 +126,9 @@ final class Drain {
   }
 
   /**
-   * Makes the next read query the database. Some session implementations skip their queries while the outbox seems idle. Without this call, such a session could miss the last commit until the database has notified it of that commit.
+   * Makes the next read query the database. Some session implementations skip their queries while
+   * the outbox seems idle. Without this call, such a session could miss the last commit until the
+   * database has notified it of that commit.
    */
   void expectEvents() {
     hasReadAll = false;
@@ -136,7 +142,12 @@ final class Drain {
   }
 
   /**
-   * Whether another relay would publish the remaining events. Once an embedded relay is connected to Kafka, it declares to its peers which cluster it uses (see {@link Destination}). A peer that has declared no cluster therefore normally cannot reach Kafka, and is ignored. The exception is a Kafka Connect task, which never declares a cluster. So if no peer has declared a cluster, and this relay has not been able to acquire all buckets, this method assumes that the peer is a Connect task, and returns true.
+   * Whether another relay would publish the remaining events. Once an embedded relay is connected
+   * to Kafka, it declares to its peers which cluster it uses (see {@link Destination}). A peer that
+   * has declared no cluster therefore normally cannot reach Kafka, and is ignored. The exception is
+   * a Kafka Connect task, which never declares a cluster. So if no peer has declared a cluster, and
+   * this relay has not been able to acquire all buckets, this method assumes that the peer is a
+   * Connect task, and returns true.
    */
   boolean hasPeer() throws StoreException {
     Map<Integer, String> peers = session == null ? Map.of() : session.destinations();
@@ -153,7 +164,9 @@ final class Drain {
   }
 
   /**
-   * Whether a live peer takes over the remaining events. Call this method only after this relay has closed its session. If two relays that stop at the same time both checked with their sessions still open, each would leave the events to the other.
+   * Whether a live peer takes over the remaining events. Call this method only after this relay has
+   * closed its session. If two relays that stop at the same time both checked with their sessions
+   * still open, each would leave the events to the other.
    */
   boolean handsOver(OutboxStore store) throws StoreException {
     session = null;

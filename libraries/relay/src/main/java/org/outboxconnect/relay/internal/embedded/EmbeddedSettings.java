@@ -10,17 +10,22 @@ import org.outboxconnect.relay.internal.engine.RelaySettings;
 import org.outboxconnect.relay.store.StoreSettings;
 
 /**
- * The settings of the embedded relay. They include the {@link RelaySettings}, which the polling connector has too. This class adds the settings for work that Kafka Connect does on behalf of a connector, such as creating topics.
+ * The settings of the embedded relay. They include the {@link RelaySettings}, which the polling
+ * connector has too. This class adds the settings for work that Kafka Connect does on behalf of a
+ * connector, such as creating topics.
  */
 public final class EmbeddedSettings extends RelaySettings {
 
   /**
-   * The size limit of one read. It is lower than the polling connector's limit, because the embedded relay shares its heap with the application.
+   * The size limit of one read. It is lower than the polling connector's limit, because the
+   * embedded relay shares its heap with the application.
    */
   private static final long MAX_BATCH_BYTES = 4L * 1024 * 1024;
 
   /**
-   * The default of the maximum poll interval. It is shorter than the polling connector's default. A commit wakes only the relay in the application instance that committed. If another instance owns the event's bucket, the event has to wait for that instance's next poll.
+   * The default of the maximum poll interval. It is shorter than the polling connector's default. A
+   * commit wakes only the relay in the application instance that committed. If another instance
+   * owns the event's bucket, the event has to wait for that instance's next poll.
    */
   private static final String MAX_POLL_MILLIS = "200";
 
@@ -80,8 +85,11 @@ public final class EmbeddedSettings extends RelaySettings {
   }
 
   /**
-   * Whether one relay owns all buckets. Unless {@code buckets.shared} is set, the answer is yes if explicit topics are configured and the store keeps the order of events across aggregates. An explicit topic is a topic that the event itself names, as a record from a {@code KafkaTemplate} does. The consumers of
-   * such a topic may rely on receiving records of different keys in the order in which a single producer sent them. Several relays could not keep that order.
+   * Whether one relay owns all buckets. Unless {@code buckets.shared} is set, the answer is yes if
+   * explicit topics are configured and the store keeps the order of events across aggregates. An
+   * explicit topic is a topic that the event itself names, as a record from a {@code KafkaTemplate}
+   * does. The consumers of such a topic may rely on receiving records of different keys in the
+   * order in which a single producer sent them. Several relays could not keep that order.
    */
   @Override
   protected boolean wantsOneOwner(boolean keepsOrder) {

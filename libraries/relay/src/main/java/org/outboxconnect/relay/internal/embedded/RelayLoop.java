@@ -33,7 +33,9 @@ public final class RelayLoop implements AutoCloseable {
   private static final long RECONNECT_SECONDS = 1;
 
   /**
-   * The retry delay after a problem that needs an operator. It is longer than {@link #RECONNECT_SECONDS}, the delay after a transient failure, because each retry may send some events to Kafka again.
+   * The retry delay after a problem that needs an operator. It is longer than {@link
+   * #RECONNECT_SECONDS}, the delay after a transient failure, because each retry may send some
+   * events to Kafka again.
    */
   private static final long RECHECK_SECONDS = 10;
 
@@ -75,7 +77,11 @@ public final class RelayLoop implements AutoCloseable {
     this.sender = new KafkaSender(kafka, settings::newTopic, store::countError, this.listener);
   }
 
-  /** Starts the relay. The first database session is opened on the caller's thread, so that this method throws if the setup is wrong. A transient failure is only logged, and the relay's thread then retries. */
+  /**
+   * Starts the relay. The first database session is opened on the caller's thread, so that this
+   * method throws if the setup is wrong. A transient failure is only logged, and the relay's thread
+   * then retries.
+   */
   public RelayLoop start() {
     try {
       open();
@@ -100,7 +106,10 @@ public final class RelayLoop implements AutoCloseable {
   }
 
   /**
-   * Declares to the outbox's other relays which topics and which Kafka cluster this relay sends to. Fails if another live relay sends the same outbox elsewhere. If another relay has declared a cluster, this method first waits for a connection to Kafka, because it needs this relay's cluster ID for the comparison. In every other case, it does not wait for Kafka.
+   * Declares to the outbox's other relays which topics and which Kafka cluster this relay sends to.
+   * Fails if another live relay sends the same outbox elsewhere. If another relay has declared a
+   * cluster, this method first waits for a connection to Kafka, because it needs this relay's
+   * cluster ID for the comparison. In every other case, it does not wait for Kafka.
    */
   private void requireAgreement(Destination destination) throws StoreException {
     try {
@@ -131,7 +140,9 @@ public final class RelayLoop implements AutoCloseable {
         try {
           pollOrWait();
         } catch (VirtualMachineError e) {
-          // Only remember the error here. The recovery needs memory, so it can throw such an error too, and in this catch block that would end the thread. The next iteration therefore recovers inside the try block, where a failure only leads to another attempt.
+          // Only remember the error here. The recovery needs memory, so it can throw such an error
+          // too, and in this catch block that would end the thread. The next iteration therefore
+          // recovers inside the try block, where a failure only leads to another attempt.
           fatal = e;
           TimeUnit.SECONDS.sleep(RECONNECT_SECONDS);
         }
@@ -196,8 +207,9 @@ public final class RelayLoop implements AutoCloseable {
   }
 
   /**
-   * Reconnects to Kafka if the producer settings have changed. This method then also opens a new database session, because events that are still in flight fail when the old producer is closed. The new session reads
-   * those events again.
+   * Reconnects to Kafka if the producer settings have changed. This method then also opens a new
+   * database session, because events that are still in flight fail when the old producer is closed.
+   * The new session reads those events again.
    */
   private void followSettings() throws StoreException, InterruptedException {
     Engine current = engine;
@@ -227,7 +239,8 @@ public final class RelayLoop implements AutoCloseable {
     if (error != null) {
       sender.disconnect();
       closeEngine();
-      // The error may have ended the thread of the executor "reports". Submitting a task makes the executor start a new thread.
+      // The error may have ended the thread of the executor "reports". Submitting a task makes the
+      // executor start a new thread.
       reports.execute(store::writeErrors);
       LOG.warn("Restarting the relay of {} after {}", store, error.toString());
       fatal = null;
@@ -280,7 +293,10 @@ public final class RelayLoop implements AutoCloseable {
     }
   }
 
-  /** Logs a failure unless it repeats the last one, and returns the seconds to wait before the retry. */
+  /**
+   * Logs a failure unless it repeats the last one, and returns the seconds to wait before the
+   * retry.
+   */
   private long note(Throwable failure) {
     boolean isTransient =
         failure instanceof StoreException known && known.kind() == StoreException.Kind.TRANSIENT;

@@ -15,7 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the buckets that a relay owns, and acquires or releases buckets until the relay has its share. The relay owns them through its database session, the {@link StoreSession}, and loses them when that session ends.
+ * Tracks the buckets that a relay owns, and acquires or releases buckets until the relay has its
+ * share. The relay owns them through its database session, the {@link StoreSession}, and loses them
+ * when that session ends.
  */
 public final class Buckets {
 
@@ -23,7 +25,9 @@ public final class Buckets {
   private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * The longest time for which a relay keeps a bucket that it is handing over to another relay. During this time, it waits for Kafka to acknowledge or refuse the events in flight. If an event is still in flight afterwards, the new owner may send it a second time.
+   * The longest time for which a relay keeps a bucket that it is handing over to another relay.
+   * During this time, it waits for Kafka to acknowledge or refuse the events in flight. If an event
+   * is still in flight afterwards, the new owner may send it a second time.
    */
   private static final long HANDOVER_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -39,8 +43,8 @@ public final class Buckets {
   private final Set<Integer> owned = new TreeSet<>();
 
   /**
-   * The buckets that are being handed over. This relay has stopped reading them, but keeps owning them until the events
-   * that were in flight have been marked as published or have failed.
+   * The buckets that are being handed over. This relay has stopped reading them, but keeps owning
+   * them until the events that were in flight have been marked as published or have failed.
    */
   private final Set<Integer> leaving = new TreeSet<>();
 
@@ -58,21 +62,26 @@ public final class Buckets {
   }
 
   /**
-   * Creates the tracker for a Connect task, whose share of the buckets is fixed. The task has the number {@code index} among {@code count} tasks.
+   * Creates the tracker for a Connect task, whose share of the buckets is fixed. The task has the
+   * number {@code index} among {@code count} tasks.
    */
   public static Buckets ofTask(int index, int count) {
     return new Buckets(new Share(index, count), LOG);
   }
 
   /**
-   * Creates a tracker whose share of the buckets changes as relays start and stop, so that the running relays divide the buckets equally. The settings can instead make one relay own all buckets.
+   * Creates a tracker whose share of the buckets changes as relays start and stop, so that the
+   * running relays divide the buckets equally. The settings can instead make one relay own all
+   * buckets.
    */
   public static Buckets balanced() {
     return new Buckets(null, LOG);
   }
 
   /**
-   * Decides from the settings whether one relay owns all buckets. Also logs a warning if the records of explicit topics will keep their order only per key, and not across keys. An explicit topic is a topic that the event itself names, as a record from a {@code KafkaTemplate} does.
+   * Decides from the settings whether one relay owns all buckets. Also logs a warning if the
+   * records of explicit topics will keep their order only per key, and not across keys. An explicit
+   * topic is a topic that the event itself names, as a record from a {@code KafkaTemplate} does.
    */
   void adapt(RelaySettings settings, boolean storeKeepsOrder) {
     takesAllOrNone = fixedShare == null && settings.wantsOneOwner(storeKeepsOrder);
@@ -156,8 +165,11 @@ public final class Buckets {
 
   /**
    * Acquires all buckets or none, because reading only some would send their events ahead of the
-   * events in the other buckets. Other relays, such as those of earlier releases, may still be dividing the buckets among themselves. This relay deliberately does not join them by calling {@link StoreSession#share}. If it joined, they would leave a share of the buckets free for it. It never takes only a share, so no relay would read those buckets. If two relays try to acquire all buckets at once,
-   * the relay that gets bucket 0 goes on to acquire the rest.
+   * events in the other buckets. Other relays, such as those of earlier releases, may still be
+   * dividing the buckets among themselves. This relay deliberately does not join them by calling
+   * {@link StoreSession#share}. If it joined, they would leave a share of the buckets free for it.
+   * It never takes only a share, so no relay would read those buckets. If two relays try to acquire
+   * all buckets at once, the relay that gets bucket 0 goes on to acquire the rest.
    */
   private boolean acquireAll(StoreSession session) throws StoreException {
     if (!owned.addAll(session.acquire(Set.of(0)))) {

@@ -12,8 +12,10 @@ import org.outboxconnect.relay.store.StoreSession;
  * divide the events by aggregate, so if they disagreed, each would send its share to a different
  * place.
  *
- * <p>Each relay declares its destination to the others as a 32-bit digest. The digest is that short so that, on PostgreSQL, it fits into the key of an advisory lock that the other relays can see. The digest has 16 bits for the topic pattern and 16 bits for the cluster. The
- * cluster's bits are 0 while the cluster is unknown.
+ * <p>Each relay declares its destination to the others as a 32-bit digest. The digest is that short
+ * so that, on PostgreSQL, it fits into the key of an advisory lock that the other relays can see.
+ * The digest has 16 bits for the topic pattern and 16 bits for the cluster. The cluster's bits are
+ * 0 while the cluster is unknown.
  */
 public final class Destination {
 
@@ -34,7 +36,8 @@ public final class Destination {
   }
 
   /**
-   * Whether a declared destination includes a Kafka cluster. The cluster is missing in the destination of a Connect task, and in that of an embedded relay that is not connected to Kafka.
+   * Whether a declared destination includes a Kafka cluster. The cluster is missing in the
+   * destination of a Connect task, and in that of an embedded relay that is not connected to Kafka.
    */
   public static boolean hasCluster(int destination) {
     return (destination & CLUSTER) != 0;
@@ -42,7 +45,9 @@ public final class Destination {
 
   /**
    * Declares this relay's destination to the other relays, unless it has already done so. If a live
-   * relay has another destination, this method fails before it declares anything. If it declared first, a misconfigured relay that keeps retrying could make a correctly configured relay fail this same check.
+   * relay has another destination, this method fails before it declares anything. If it declared
+   * first, a misconfigured relay that keeps retrying could make a correctly configured relay fail
+   * this same check.
    *
    * @param cluster the cluster's ID; null if this relay does not know it
    * @throws StoreException of the given {@code kind} if a live relay has another destination

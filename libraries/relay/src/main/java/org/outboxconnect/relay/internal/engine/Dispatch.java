@@ -14,7 +14,9 @@ import org.outboxconnect.relay.store.EventRow;
 import org.outboxconnect.relay.store.StoreException;
 
 /**
- * Receives the outbox rows that the polling loop ({@link Engine}) has read, decides which of them to send, and acts on the outcome of each send. An outcome is either Kafka's acknowledgement or a {@link Refusal}.
+ * Receives the outbox rows that the polling loop ({@link Engine}) has read, decides which of them
+ * to send, and acts on the outcome of each send. An outcome is either Kafka's acknowledgement or a
+ * {@link Refusal}.
  */
 final class Dispatch {
 
@@ -74,7 +76,10 @@ final class Dispatch {
   }
 
   /**
-   * Tests whether a parked row passes the connector's SMTs and converters, if there are any. The row is not sent to Kafka, so this test is unrelated to the probes that {@link #send} takes. A row that has become invalid counts as passing. The row is then retried, and {@link #send} parks it again, with the violated rule as the reason.
+   * Tests whether a parked row passes the connector's SMTs and converters, if there are any. The
+   * row is not sent to Kafka, so this test is unrelated to the probes that {@link #send} takes. A
+   * row that has become invalid counts as passing. The row is then retried, and {@link #send} parks
+   * it again, with the violated rule as the reason.
    */
   CompletableFuture<Boolean> probe(EventRow row) {
     boolean isValid =
@@ -112,7 +117,9 @@ final class Dispatch {
   }
 
   /**
-   * Acts on the outcomes that have arrived, and returns whether any send was cancelled. A send is cancelled if it was abandoned through no fault of its event. If the result is true, the caller has to request a rescan, which makes the next reads consider all unpublished events again.
+   * Acts on the outcomes that have arrived, and returns whether any send was cancelled. A send is
+   * cancelled if it was abandoned through no fault of its event. If the result is true, the caller
+   * has to request a rescan, which makes the next reads consider all unpublished events again.
    */
   boolean settle(long maxMillis) throws StoreException, InterruptedException {
     boolean anyRefused = false;
@@ -206,7 +213,10 @@ final class Dispatch {
         consequence);
   }
 
-  /** Removes all events from the sender's queue without sending them. Normal reads may skip events that have been read before, so it takes a rescan to read these events again. */
+  /**
+   * Removes all events from the sender's queue without sending them. Normal reads may skip events
+   * that have been read before, so it takes a rescan to read these events again.
+   */
   void withdrawAll() {
     withdraw(event -> true);
   }

@@ -19,21 +19,31 @@ import org.outboxconnect.relay.store.StoreSession.Query;
  * Polls the outbox and relays the events of some buckets, for the life of one database session
  * ({@link StoreSession}). The engine's <i>host</i>, which is a Connect task or the embedded relay,
  * supplies the thread and the {@link Sender}. The engine reads events, sends them, and <i>marks</i>
- * them as published once Kafka has acknowledged them. An engine's in-memory state is discarded when its session ends, and the next engine starts from what is stored in the database. Only one thread at a time may use an engine, but any thread may call {@link #wakeUp}.
+ * them as published once Kafka has acknowledged them. An engine's in-memory state is discarded when
+ * its session ends, and the next engine starts from what is stored in the database. Only one thread
+ * at a time may use an engine, but any thread may call {@link #wakeUp}.
  */
 public final class Engine implements AutoCloseable {
 
-  /** The longest time for which the engine blocks in one wait. The host needs its thread back regularly, so that it can pause or stop the relay. */
+  /**
+   * The longest time for which the engine blocks in one wait. The host needs its thread back
+   * regularly, so that it can pause or stop the relay.
+   */
   private static final long MAX_WAIT_MILLIS = 200;
 
   /**
-   * How long {@link #finish} waits for events in flight. The time is short because Kafka Connect waits only 5 seconds for all tasks of a worker to stop.
+   * How long {@link #finish} waits for events in flight. The time is short because Kafka Connect
+   * waits only 5 seconds for all tasks of a worker to stop.
    */
   private static final long MAX_FINISH_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /**
    * The interval of the periodic rescan, which makes the reads consider all unpublished events
-   * again. Normal reads skip <i>held</i> events. These are waiting events that {@link StoreSession#hold} has moved out of the range of rows that reads examine. The periodic rescan finds two kinds of held events that the engine would not look for. The first kind became held during a replay, while it was being queued to be published again. The second kind was moved there by a manual change in the database.
+   * again. Normal reads skip <i>held</i> events. These are waiting events that {@link
+   * StoreSession#hold} has moved out of the range of rows that reads examine. The periodic rescan
+   * finds two kinds of held events that the engine would not look for. The first kind became held
+   * during a replay, while it was being queued to be published again. The second kind was moved
+   * there by a manual change in the database.
    */
   private static final long RESCAN_NANOS = TimeUnit.HOURS.toNanos(1);
 
@@ -118,7 +128,10 @@ public final class Engine implements AutoCloseable {
     return isReady;
   }
 
-  /** Returns the {@link Destination}, through which this relay tells the other relays where it sends events. The host declares the destination before the first poll. */
+  /**
+   * Returns the {@link Destination}, through which this relay tells the other relays where it sends
+   * events. The host declares the destination before the first poll.
+   */
   public Destination destination() {
     return destination;
   }
@@ -161,7 +174,9 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Parks an event at once. The host normally reports a failed send through the message's {@link Outcomes.Receipt}, and a later poll acts on that report. The host calls this method instead if it cannot report the failure in that way.
+   * Parks an event at once. The host normally reports a failed send through the message's {@link
+   * Outcomes.Receipt}, and a later poll acts on that report. The host calls this method instead if
+   * it cannot report the failure in that way.
    */
   public void park(Outcomes.Receipt receipt, Refusal refusal) throws StoreException {
     dispatch.refused(receipt.event(), receipt.topic(), refusal, Refusal.Consequence.PARK);
@@ -176,7 +191,9 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Reads the next batch and sends it. The store must first confirm two things: that the session still owned its buckets when it read the rows, and that the rows are durable. Until then, no row is sent or passed to {@link StoreSession#hold}.
+   * Reads the next batch and sends it. The store must first confirm two things: that the session
+   * still owned its buckets when it read the rows, and that the rows are durable. Until then, no
+   * row is sent or passed to {@link StoreSession#hold}.
    */
   private void read() throws StoreException, InterruptedException {
     // Discard pending wake-ups, because the query below finds the events that they announced.
@@ -249,14 +266,19 @@ public final class Engine implements AutoCloseable {
     return inFlight.size() <= marker.size();
   }
 
-  /** Waits briefly for acknowledgements and refusals, and acts on those that arrive. This method reads no new events. */
+  /**
+   * Waits briefly for acknowledgements and refusals, and acts on those that arrive. This method
+   * reads no new events.
+   */
   public void awaitOutcomes() throws StoreException, InterruptedException {
     marker.await();
     settle(isSettled() ? 0 : MAX_WAIT_MILLIS);
   }
 
   /**
-   * Marks the acknowledged events as published. The host uses this method during periods in which it does not call {@link #poll}. Refusals are left for the next poll, because the host may be closing its producer, which makes sends fail through no fault of the events.
+   * Marks the acknowledged events as published. The host uses this method during periods in which
+   * it does not call {@link #poll}. Refusals are left for the next poll, because the host may be
+   * closing its producer, which makes sends fail through no fault of the events.
    */
   public void markAcknowledged() throws StoreException {
     marker.await();
@@ -285,7 +307,10 @@ public final class Engine implements AutoCloseable {
     marker.mark(false);
   }
 
-  /** Closes the session, which gives up the buckets. Events that were sent, but not marked as published, will be sent again by the next owner of their buckets. */
+  /**
+   * Closes the session, which gives up the buckets. Events that were sent, but not marked as
+   * published, will be sent again by the next owner of their buckets.
+   */
   @Override
   public void close() {
     try {

@@ -54,7 +54,10 @@ final class HeldEvent {
   }
 
   /**
-   * Counts a failed automatic retry of a parked event. The relay makes such retries if the event was parked for a failure in an SMT or a converter. If {@code why} again names such a failure, the event keeps its original reason. {@link #failedRetries} needs that reason to calculate how many of the attempts were retries.
+   * Counts a failed automatic retry of a parked event. The relay makes such retries if the event
+   * was parked for a failure in an SMT or a converter. If {@code why} again names such a failure,
+   * the event keeps its original reason. {@link #failedRetries} needs that reason to calculate how
+   * many of the attempts were retries.
    */
   void countFailedRetry(String why) {
     attempts++;
@@ -71,8 +74,10 @@ final class HeldEvent {
 
   /**
    * The number of attempts that is stored when the event is parked for a failure in an SMT or a
-   * converter. If the connector could reproduce the failure, it parks the event after one attempt. If it could not, the reason is {@link Refusal#UNKNOWN_IN_CHAIN}, and the event is parked after {@code maxAttempts} attempts. When a relay later loads the parked event, it
-   * subtracts this number from the stored attempts to count the automatic retries.
+   * converter. If the connector could reproduce the failure, it parks the event after one attempt.
+   * If it could not, the reason is {@link Refusal#UNKNOWN_IN_CHAIN}, and the event is parked after
+   * {@code maxAttempts} attempts. When a relay later loads the parked event, it subtracts this
+   * number from the stored attempts to count the automatic retries.
    */
   private int attemptsBeforeParking(int maxAttempts) {
     return reason.equals(Refusal.UNKNOWN_IN_CHAIN) ? maxAttempts : 1;

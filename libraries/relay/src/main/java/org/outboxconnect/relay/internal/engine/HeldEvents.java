@@ -31,12 +31,14 @@ import org.slf4j.LoggerFactory;
  * Tracks the events that cannot be published, and the aggregates whose later events wait for them.
  * In this class, a <i>held</i> event is an event that has failed, and is either being retried or
  * parked. To <i>probe</i> a parked event is to run it through the SMTs and converters without
- * sending it (see {@link ParkedRetries}). Each attempt to send a held event is recorded in the database before it is made, so that a crash does not reset the count of attempts.
+ * sending it (see {@link ParkedRetries}). Each attempt to send a held event is recorded in the
+ * database before it is made, so that a crash does not reset the count of attempts.
  */
 public final class HeldEvents {
 
   /**
-   * The relay stops reading new events once this many events are held. Such a large number of failures points to a common cause, rather than to faults of the individual events.
+   * The relay stops reading new events once this many events are held. Such a large number of
+   * failures points to a common cause, rather than to faults of the individual events.
    */
   public static final int MAX_EVENTS = 10_000;
 
@@ -99,7 +101,10 @@ public final class HeldEvents {
   }
 
   /**
-   * Whether so many events are held that nothing new may be read. The result stays false until the reads of the current {@link StoreSession} have reached the last held event. An earlier session has already read that far. The current session must read that far too, because a held event can be retried only after the events before it have been sent.
+   * Whether so many events are held that nothing new may be read. The result stays false until the
+   * reads of the current {@link StoreSession} have reached the last held event. An earlier session
+   * has already read that far. The current session must read that far too, because a held event can
+   * be retried only after the events before it have been sent.
    */
   boolean isFull() {
     return held.size() >= MAX_EVENTS && session.hasReached(held.lastKey());
@@ -108,7 +113,9 @@ public final class HeldEvents {
   /**
    * Reloads the parked events from the store, to learn which of them operators have released for a
    * retry or discarded. It does so once a second while events are held, and less often if 100 or
-   * more are held. If a held event has disappeared from the store, this method requests a rescan. A rescan makes the next reads consider all unpublished events again, so they find the events that have waited behind the held event.
+   * more are held. If a held event has disappeared from the store, this method requests a rescan. A
+   * rescan makes the next reads consider all unpublished events again, so they find the events that
+   * have waited behind the held event.
    *
    * @param now whether to reload at once, even if no event is held or the interval has not passed
    */
@@ -135,7 +142,11 @@ public final class HeldEvents {
   }
 
   /**
-   * Converts a stored entry into a held event. If this relay has a list of topics that events may name, it retries two kinds of parked events: those that were parked because their topic was not on the list, and those that were parked because of their payload. Such an event may be valid for this relay. During a rolling deployment, the relay that parked it may have had a shorter list, or may have run a version that has no such list.
+   * Converts a stored entry into a held event. If this relay has a list of topics that events may
+   * name, it retries two kinds of parked events: those that were parked because their topic was not
+   * on the list, and those that were parked because of their payload. Such an event may be valid
+   * for this relay. During a rolling deployment, the relay that parked it may have had a shorter
+   * list, or may have run a version that has no such list.
    */
   private HeldEvent heldAs(Parked parked) {
     boolean mayPassNow =
@@ -187,7 +198,8 @@ public final class HeldEvents {
 
   /**
    * Returns the held events that are to be sent again or probed now. If the settings make later
-   * events wait behind a held event, an event is due only once the earlier events of its aggregate have been published.
+   * events wait behind a held event, an event is due only once the earlier events of its aggregate
+   * have been published.
    */
   List<Event> due(InFlight inFlight, Outages outages) {
     Predicate<Event> hasTurn =
@@ -227,7 +239,8 @@ public final class HeldEvents {
   }
 
   /**
-   * Counts an attempt for each row, and returns the rows to send. An event that has used up its attempts is parked instead of being returned.
+   * Counts an attempt for each row, and returns the rows to send. An event that has used up its
+   * attempts is parked instead of being returned.
    */
   List<EventRow> beginAttempts(List<EventRow> rows) throws StoreException {
     List<EventRow> begun = new ArrayList<>();
@@ -253,7 +266,8 @@ public final class HeldEvents {
   }
 
   /**
-   * Records that an event was sent. If the event is held, it is not retried again until Kafka has acknowledged or refused this send.
+   * Records that an event was sent. If the event is held, it is not retried again until Kafka has
+   * acknowledged or refused this send.
    */
   void sent(Event event) {
     HeldEvent one = held.get(event);
@@ -270,7 +284,10 @@ public final class HeldEvents {
     }
   }
 
-  /** Removes an event's last attempt from its count. Call it if the attempt did not fail because of the event, for example because the whole topic was unavailable. */
+  /**
+   * Removes an event's last attempt from its count. Call it if the attempt did not fail because of
+   * the event, for example because the whole topic was unavailable.
+   */
   void interrupted(Event event) throws StoreException {
     HeldEvent one = held.get(event);
     withdrawn(event);
@@ -347,7 +364,8 @@ public final class HeldEvents {
   }
 
   /**
-   * Records that these events have been published. If any of them was held, this method removes its entry from the store, so that the later events of its aggregate can be sent.
+   * Records that these events have been published. If any of them was held, this method removes its
+   * entry from the store, so that the later events of its aggregate can be sent.
    */
   void published(List<Event> events) throws StoreException {
     if (held.isEmpty()) {

@@ -16,12 +16,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Marks events as published in the database, once Kafka has acknowledged them. An event counts as in flight from its send until it is marked.
+ * Marks events as published in the database, once Kafka has acknowledged them. An event counts as
+ * in flight from its send until it is marked.
  *
- * <p>Marking events takes longer than reading and sending them. During a backlog, most events are therefore marked in the background, on a second connection. The relay's main connection, which reads the events, is called the session ({@link StoreSession}). The
- * second connection does not have to own any buckets, because an acknowledged event counts as
- * published whoever owns its bucket. The session marks any events that the second connection fails
- * to mark.
+ * <p>Marking events takes longer than reading and sending them. During a backlog, most events are
+ * therefore marked in the background, on a second connection. The relay's main connection, which
+ * reads the events, is called the session ({@link StoreSession}). The second connection does not
+ * have to own any buckets, because an acknowledged event counts as published whoever owns its
+ * bucket. The session marks any events that the second connection fails to mark.
  */
 public final class Marker implements AutoCloseable {
 
@@ -32,7 +34,9 @@ public final class Marker implements AutoCloseable {
   public static final int BACKGROUND_MIN_EVENTS = 500;
 
   /**
-   * When events are marked in the background, the session still marks a part of them itself: their number divided by this value. The part is small because the session also reads the events, and it keeps both connections equally busy.
+   * When events are marked in the background, the session still marks a part of them itself: their
+   * number divided by this value. The part is small because the session also reads the events, and
+   * it keeps both connections equally busy.
    */
   private static final int SESSION_SHARE = 5;
 
@@ -85,7 +89,8 @@ public final class Marker implements AutoCloseable {
   /**
    * Marks all acknowledged events as published, through the session.
    *
-   * @param mustCommit whether to commit synchronously even if there is no event to mark. Such a commit confirms that the rows that the session has read are durable
+   * @param mustCommit whether to commit synchronously even if there is no event to mark. Such a
+   *     commit confirms that the rows that the session has read are durable
    */
   void mark(boolean mustCommit) throws StoreException {
     await();
@@ -99,7 +104,10 @@ public final class Marker implements AutoCloseable {
 
   /**
    * Marks the acknowledged events, and commits synchronously in the session. That commit confirms
-   * that the rows just read are durable, so that they may be sent. The acknowledged events may be marked in the background, but only if they and the next events together stay within the limit on events in flight. That limit bounds the duplicates after a crash, because every unmarked event is then sent again.
+   * that the rows just read are durable, so that they may be sent. The acknowledged events may be
+   * marked in the background, but only if they and the next events together stay within the limit
+   * on events in flight. That limit bounds the duplicates after a crash, because every unmarked
+   * event is then sent again.
    *
    * @param nextEvents how many events are about to be sent
    */
@@ -125,14 +133,19 @@ public final class Marker implements AutoCloseable {
 
   /**
    * Whether the acknowledged events can be marked after the next batch is sent, instead of before.
-   * That is possible if few events wait to be marked, and the next batch stays within the in-flight limit.
+   * That is possible if few events wait to be marked, and the next batch stays within the in-flight
+   * limit.
    */
   boolean canFollow(int nextEvents) {
     return size() < BACKGROUND_MIN_EVENTS && inFlight.size() + nextEvents <= settings.maxInFlight();
   }
 
   /**
-   * Marks the acknowledged events, unless this method has done so within the last {@link #GROUP_NANOS}. In that case, the events are marked after a later read. Events that follow each other closely thus share a commit, which matters because each commit delays the next event. Marking is never deferred while any event is parked or being retried (see {@link HeldEvents}), because the later events of its aggregate wait until it is marked.
+   * Marks the acknowledged events, unless this method has done so within the last {@link
+   * #GROUP_NANOS}. In that case, the events are marked after a later read. Events that follow each
+   * other closely thus share a commit, which matters because each commit delays the next event.
+   * Marking is never deferred while any event is parked or being retried (see {@link HeldEvents}),
+   * because the later events of its aggregate wait until it is marked.
    */
   void markAfterSending() throws StoreException {
     if (time.nanos() - nextGroupNanos >= 0 || !held.events().isEmpty()) {
@@ -171,8 +184,9 @@ public final class Marker implements AutoCloseable {
   }
 
   /**
-   * Removes the acknowledged events from this object's list, and returns them for marking. If any of them was parked or being retried, this method also removes it from the {@link HeldEvents}. If the session ends before such events are marked, they are sent again
-   * like any other event.
+   * Removes the acknowledged events from this object's list, and returns them for marking. If any
+   * of them was parked or being retried, this method also removes it from the {@link HeldEvents}.
+   * If the session ends before such events are marked, they are sent again like any other event.
    */
   private List<Event> take() throws StoreException {
     List<Event> events = acknowledged;

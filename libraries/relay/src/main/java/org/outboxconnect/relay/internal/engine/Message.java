@@ -14,7 +14,9 @@ import org.outboxconnect.records.internal.header.SendTimes;
  * An event that is ready to be sent.
  *
  * @param payload the payload as it is stored; {@code format} decodes it into the record's value
- * @param original the parts of the Kafka record that an application has sent to the outbox through a Kafka producer, such as the record's key and headers. Those headers precede the headers that the relay adds. Null if the event was not written through a Kafka producer
+ * @param original the parts of the Kafka record that an application has sent to the outbox through
+ *     a Kafka producer, such as the record's key and headers. Those headers precede the headers
+ *     that the relay adds. Null if the event was not written through a Kafka producer
  * @param timestampExpiry the time, in epoch milliseconds, after which the time of sending replaces
  *     the original record's timestamp; see {@link SendTimes#expiry}
  */
@@ -47,7 +49,10 @@ public record Message(
   }
 
   /**
-   * Calls the action for each header that the relay adds, in order. A record that was written through a Kafka producer gets only the headers that identify its delivery, such as {@code eventId}. For any other event, the last header is {@code id}, which is where Debezium's outbox transform, EventRouter, puts that header.
+   * Calls the action for each header that the relay adds, in order. A record that was written
+   * through a Kafka producer gets only the headers that identify its delivery, such as {@code
+   * eventId}. For any other event, the last header is {@code id}, which is where Debezium's outbox
+   * transform, EventRouter, puts that header.
    */
   public void forEachHeader(BiConsumer<String, String> action) {
     if (original != null) {

@@ -25,7 +25,10 @@ public final class Messages {
   private final SendTimes sendTimes;
   private final Outcomes outcomes;
 
-  /** Creates a converter. When Kafka acknowledges or refuses one of its messages, the result is added to {@code outcomes}. */
+  /**
+   * Creates a converter. When Kafka acknowledges or refuses one of its messages, the result is
+   * added to {@code outcomes}.
+   */
   public Messages(RelaySettings settings, Outcomes outcomes) {
     this.rules = settings.rules();
     this.selection = settings.headers();
@@ -33,7 +36,9 @@ public final class Messages {
     this.outcomes = outcomes;
   }
 
-  /** Returns the validation rule that the row violates, or null if the row is valid and can be sent. */
+  /**
+   * Returns the validation rule that the row violates, or null if the row is valid and can be sent.
+   */
   public @Nullable Violation violation(EventRow row) {
     return rules.brokenBy(new Columns(row), HeaderSet.formatOf(row.headers()), PriorHeaders.NONE);
   }

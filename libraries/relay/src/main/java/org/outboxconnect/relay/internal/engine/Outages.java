@@ -16,11 +16,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the topics and partitions that currently refuse all events. Such a state is called an <i>outage</i>. The affected events are <i>suspended</i>, which means that they wait in the outbox. After each backoff, one of these events is sent to test whether the outage has ended. This class calls that
- * event the <i>probe</i>. The other events follow only when Kafka has acknowledged the probe, so
- * none can arrive out of order when the outage ends.
+ * Tracks the topics and partitions that currently refuse all events. Such a state is called an
+ * <i>outage</i>. The affected events are <i>suspended</i>, which means that they wait in the
+ * outbox. After each backoff, one of these events is sent to test whether the outage has ended.
+ * This class calls that event the <i>probe</i>. The other events follow only when Kafka has
+ * acknowledged the probe, so none can arrive out of order when the outage ends.
  *
- * <p>The first probe is found by a rescan, which reads the unpublished events again from the start. The probe is therefore the oldest unpublished event of its aggregate. Later tests send the same event again, so their cost does not depend on how many events are waiting.
+ * <p>The first probe is found by a rescan, which reads the unpublished events again from the start.
+ * The probe is therefore the oldest unpublished event of its aggregate. Later tests send the same
+ * event again, so their cost does not depend on how many events are waiting.
  */
 final class Outages {
 
@@ -73,7 +77,10 @@ final class Outages {
     this.inFlight = inFlight;
   }
 
-  /** Records an outage, after this event was refused. It suspends the events of the same aggregate type, either in the partition that the refusal names or in the whole topic. */
+  /**
+   * Records an outage, after this event was refused. It suspends the events of the same aggregate
+   * type, either in the partition that the refusal names or in the whole topic.
+   */
   void refused(Event event, String topic, Refusal refusal) {
     Partition partition = refusal.partition();
     Outage known = outageOf(event);
@@ -102,9 +109,14 @@ final class Outages {
   }
 
   /**
-   * Returns the probes that are due, so that the caller reads and sends them again. If an outage has no probe that can be sent again, this method requests a rescan, and the next query finds a new probe.
+   * Returns the probes that are due, so that the caller reads and sends them again. If an outage
+   * has no probe that can be sent again, this method requests a rescan, and the next query finds a
+   * new probe.
    *
-   * <p>The caller must send the probes in the returned order, in which the most recently refused outage comes last. When one probe is refused, the probes that are queued behind it are not sent. If the order were always the same, a topic that stays unavailable would therefore keep the probes of the other topics from ever being sent.
+   * <p>The caller must send the probes in the returned order, in which the most recently refused
+   * outage comes last. When one probe is refused, the probes that are queued behind it are not
+   * sent. If the order were always the same, a topic that stays unavailable would therefore keep
+   * the probes of the other topics from ever being sent.
    *
    * @param isParked tells whether a probe is parked, in which case the event is retried on its own
    *     schedule and is not repeated as a probe
@@ -118,7 +130,9 @@ final class Outages {
             .toList()) {
       Event probe = outage.probe;
       if (probe != null && outage.repeatsProbe && !isParked.test(probe)) {
-        // Clear repeatsProbe here; sent() sets it again when the probe is sent. The probe may never be sent, because another relay may have published it. The flag then stays false, so the next attempt looks for a new probe.
+        // Clear repeatsProbe here; sent() sets it again when the probe is sent. The probe may never
+        // be sent, because another relay may have published it. The flag then stays false, so the
+        // next attempt looks for a new probe.
         outage.repeatsProbe = false;
         due.add(probe);
       } else {
@@ -132,7 +146,9 @@ final class Outages {
   }
 
   /**
-   * Keeps the given probes for the next attempt. Call it if the query that was to read them has returned no result. Without this call, the next attempt would look for new probes, which takes a rescan.
+   * Keeps the given probes for the next attempt. Call it if the query that was to read them has
+   * returned no result. Without this call, the next attempt would look for new probes, which takes
+   * a rescan.
    */
   void keepProbes(List<Event> unread) {
     all()
@@ -169,7 +185,10 @@ final class Outages {
     return outage != null && !outage.isScanning;
   }
 
-  /** Records that an event is being sent. If its topic or partition has an outage, the event becomes that outage's probe, and the next test is scheduled. */
+  /**
+   * Records that an event is being sent. If its topic or partition has an outage, the event becomes
+   * that outage's probe, and the next test is scheduled.
+   */
   void sent(Event event) {
     Outage outage = outageOf(event);
     if (outage != null) {
@@ -181,7 +200,10 @@ final class Outages {
     }
   }
 
-  /** Records that Kafka has acknowledged an event. If the event is the probe of an outage, that outage ends. */
+  /**
+   * Records that Kafka has acknowledged an event. If the event is the probe of an outage, that
+   * outage ends.
+   */
   void acknowledged(Event event) {
     Outage outage = outageOf(event);
     if (outage != null && event.equals(outage.probe)) {

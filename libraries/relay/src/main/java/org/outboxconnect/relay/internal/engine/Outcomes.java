@@ -10,7 +10,8 @@ import org.outboxconnect.relay.store.Event;
 
 /**
  * Passes the outcome of each message, an acknowledgement or a refusal, from the producer's thread
- * to the thread of the {@link Engine}, which polls the outbox. The relay creates a new engine whenever it reconnects to the database. Each engine has its own queue, so an outcome that arrives
+ * to the thread of the {@link Engine}, which polls the outbox. The relay creates a new engine
+ * whenever it reconnects to the database. Each engine has its own queue, so an outcome that arrives
  * after its engine was closed does not mark any event as published.
  */
 public final class Outcomes {

@@ -10,18 +10,21 @@ import java.util.function.Predicate;
 /**
  * Decides when a relay retries an event that is parked for a failure in an SMT or a converter.
  *
- * <p>A <i>real retry</i> passes the event to Kafka Connect to be sent. If a real retry fails, it can stop or block the Connect task. So the event is first <i>probed</i>:
- * another thread runs it through the SMTs and converters without sending it. Probes are repeated as
- * often as necessary, and the event is sent only when it has passed a probe. A real retry can still
- * fail, because a probe can give a wrong result, and a probe that cannot be run counts as passed.
- * The number of real retries is therefore limited. Not thread-safe.
+ * <p>A <i>real retry</i> passes the event to Kafka Connect to be sent. If a real retry fails, it
+ * can stop or block the Connect task. So the event is first <i>probed</i>: another thread runs it
+ * through the SMTs and converters without sending it. Probes are repeated as often as necessary,
+ * and the event is sent only when it has passed a probe. A real retry can still fail, because a
+ * probe can give a wrong result, and a probe that cannot be run counts as passed. The number of
+ * real retries is therefore limited. Not thread-safe.
  *
  * @param <K> identifies an event
  */
 public final class ParkedRetries<K> {
 
   /**
-   * The delays before the first, second and third real retry. They are chosen so that, if a fault lasts up to a minute, the first or the second retry succeeds within a minute after the fault has ended.
+   * The delays before the first, second and third real retry. They are chosen so that, if a fault
+   * lasts up to a minute, the first or the second retry succeeds within a minute after the fault
+   * has ended.
    */
   private static final List<Integer> DELAY_SECONDS = List.of(15, 45, 300);
 
@@ -76,7 +79,10 @@ public final class ParkedRetries<K> {
     entries.keySet().removeIf(isParked.negate());
   }
 
-  /** Records the results of the probes that have ended. An event that has passed becomes due for a real retry. An event that has failed is probed again after a backoff. */
+  /**
+   * Records the results of the probes that have ended. An event that has passed becomes due for a
+   * real retry. An event that has failed is probed again after a backoff.
+   */
   public void collectProbes() {
     entries.replaceAll(
         (event, entry) -> {
@@ -93,7 +99,8 @@ public final class ParkedRetries<K> {
    * Returns the due events. The caller sends those that {@link #hasPassed have passed} a probe, and
    * probes the others.
    *
-   * @param isReady returns false for an event that the caller cannot send yet, for example because an earlier event of its aggregate has to be sent first
+   * @param isReady returns false for an event that the caller cannot send yet, for example because
+   *     an earlier event of its aggregate has to be sent first
    */
   public List<K> due(Predicate<K> isReady) {
     if (entries.isEmpty()) {
@@ -124,14 +131,17 @@ public final class ParkedRetries<K> {
         event, (same, entry) -> new Entry(entry.sinceNanos, new Probing(passes)));
   }
 
-  /** Makes the event wait for a backoff, after which it must pass another probe before it is sent. */
+  /**
+   * Makes the event wait for a backoff, after which it must pass another probe before it is sent.
+   */
   public void postpone(K event) {
     entries.computeIfPresent(event, (same, entry) -> backedOff(entry));
   }
 
   /**
-   * Schedules the entry's next probe. The backoff is half of the time since the entry was added, but stays between {@link #MIN_BACKOFF_NANOS} and {@link #MAX_BACKOFF_NANOS}. Once a
-   * fault has ended, the event therefore waits for at most half the fault's duration.
+   * Schedules the entry's next probe. The backoff is half of the time since the entry was added,
+   * but stays between {@link #MIN_BACKOFF_NANOS} and {@link #MAX_BACKOFF_NANOS}. Once a fault has
+   * ended, the event therefore waits for at most half the fault's duration.
    */
   private Entry backedOff(Entry entry) {
     long now = ticker.nanos();

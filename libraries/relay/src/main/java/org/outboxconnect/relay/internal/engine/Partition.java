@@ -5,7 +5,10 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** The partition number {@code index} of a topic that has {@code count} partitions. It stands for the set of record keys that Kafka's default partitioner assigns to that partition. */
+/**
+ * The partition number {@code index} of a topic that has {@code count} partitions. It stands for
+ * the set of record keys that Kafka's default partitioner assigns to that partition.
+ */
 public record Partition(int index, int count) {
 
   /** The whole topic, represented as a single partition that contains every key. */

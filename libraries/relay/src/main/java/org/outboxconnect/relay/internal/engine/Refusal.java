@@ -13,15 +13,21 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Causes;
 
 /**
- * Describes why a record was not published. Under Kafka Connect, a refusal can be created before the producer's error is known, and {@link #explain} adds that error later. Such a refusal is complete only once the Connect worker has moved on to the next record. In the names of this class, the <i>chain</i> is the connector's SMTs and converters.
+ * Describes why a record was not published. Under Kafka Connect, a refusal can be created before
+ * the producer's error is known, and {@link #explain} adds that error later. Such a refusal is
+ * complete only once the Connect worker has moved on to the next record. In the names of this
+ * class, the <i>chain</i> is the connector's SMTs and converters.
  */
 public final class Refusal {
 
-  /** The refusal for a cancelled send. The record was not at fault, and may be sent again at once. */
+  /**
+   * The refusal for a cancelled send. The record was not at fault, and may be sent again at once.
+   */
   public static final Refusal CANCELLED = new Refusal(false);
 
   /**
-   * The reason that is stored with a parked event, if the event failed in an SMT or a converter and the exception is not known.
+   * The reason that is stored with a parked event, if the event failed in an SMT or a converter and
+   * the exception is not known.
    */
   public static final String UNKNOWN_IN_CHAIN = "chain-failure";
 
@@ -37,8 +43,8 @@ public final class Refusal {
   /** What the relay does with the refused event. */
   public enum Consequence {
     /**
-     * The event and all other events of its topic or partition wait until Kafka accepts records there again. Such a refusal is called an
-     * <i>outage</i>.
+     * The event and all other events of its topic or partition wait until Kafka accepts records
+     * there again. Such a refusal is called an <i>outage</i>.
      */
     SUSPEND_TOPIC,
     /** The event is retried without limit, because nothing shows that it is at fault. */
@@ -57,7 +63,8 @@ public final class Refusal {
   /**
    * Creates a refusal whose error is not known yet.
    *
-   * @param isOutageByDefault whether the refusal counts as an outage of the whole topic for as long as the producer's error is unknown
+   * @param isOutageByDefault whether the refusal counts as an outage of the whole topic for as long
+   *     as the producer's error is unknown
    */
   public Refusal(boolean isOutageByDefault) {
     this(isOutageByDefault ? Consequence.SUSPEND_TOPIC : Consequence.COUNT_ATTEMPT, null, false);
@@ -75,14 +82,16 @@ public final class Refusal {
   }
 
   /**
-   * Creates a refusal for a record that the relay does not even try to send, because Kafka reports that the topic cannot accept records. For example, the topic may be missing.
+   * Creates a refusal for a record that the relay does not even try to send, because Kafka reports
+   * that the topic cannot accept records. For example, the topic may be missing.
    */
   public static Refusal ofTopic(String cause) {
     return new Refusal(Consequence.SUSPEND_TOPIC, cause, false);
   }
 
   /**
-   * Creates a refusal for a record that the relay does not even try to send, because Kafka reports that the record's partition is unavailable.
+   * Creates a refusal for a record that the relay does not even try to send, because Kafka reports
+   * that the record's partition is unavailable.
    */
   public static Refusal ofPartition(String cause, Partition partition) {
     Refusal refusal = ofTopic(cause);
@@ -92,7 +101,9 @@ public final class Refusal {
 
   /**
    * Whether the stored reason of a parked event stands for a failure in an SMT or a converter. Such
-   * a reason is either {@link #UNKNOWN_IN_CHAIN} or the name of an exception. The other reasons cannot be confused with these. The name of a validation rule is in lower case, and Kafka refuses an individual record only with one of the exceptions in {@link #ERRORS_OF_RECORD}.
+   * a reason is either {@link #UNKNOWN_IN_CHAIN} or the name of an exception. The other reasons
+   * cannot be confused with these. The name of a validation rule is in lower case, and Kafka
+   * refuses an individual record only with one of the exceptions in {@link #ERRORS_OF_RECORD}.
    */
   static boolean isReasonInChain(String reason) {
     boolean isException = !reason.isEmpty() && Character.isUpperCase(reason.charAt(0));
@@ -108,14 +119,20 @@ public final class Refusal {
     return refusal;
   }
 
-  /** Creates a refusal for an error that concerns only the given partition. The topic's other partitions may still accept records. */
+  /**
+   * Creates a refusal for an error that concerns only the given partition. The topic's other
+   * partitions may still accept records.
+   */
   public static Refusal of(Exception error, Partition partition) {
     Refusal refusal = of(error);
     refusal.partition = partition;
     return refusal;
   }
 
-  /** The partition that is affected if this refusal is an outage; {@link Partition#ALL} if the whole topic is affected. */
+  /**
+   * The partition that is affected if this refusal is an outage; {@link Partition#ALL} if the whole
+   * topic is affected.
+   */
   public Partition partition() {
     return partition;
   }
@@ -158,7 +175,9 @@ public final class Refusal {
   }
 
   /**
-   * Describes the cause for a log or error message. The description names the error's class but omits its message, because a broker that validates records can quote the record in that message.
+   * Describes the cause for a log or error message. The description names the error's class but
+   * omits its message, because a broker that validates records can quote the record in that
+   * message.
    */
   public String cause() {
     Exception known = error;
@@ -167,7 +186,10 @@ public final class Refusal {
         : missingClass(known).orElse(known.getClass().getSimpleName());
   }
 
-  /** If Kafka's client has failed because a class is missing, returns a text that names the class and the remedy. The result is empty for any other error. */
+  /**
+   * If Kafka's client has failed because a class is missing, returns a text that names the class
+   * and the remedy. The result is empty for any other error.
+   */
   public static Optional<String> missingClass(Exception error) {
     return Causes.of(error, ClassNotFoundException.class)
         .findFirst()

@@ -17,7 +17,9 @@ import org.outboxconnect.records.internal.header.SendTimes;
 import org.outboxconnect.relay.store.StoreSettings;
 
 /**
- * The settings of the {@link Engine}, which is the loop that polls an outbox and publishes its events. The engine runs in one of two <i>hosts</i>: the polling connector or the embedded relay. Both hosts accept these settings under the same keys.
+ * The settings of the {@link Engine}, which is the loop that polls an outbox and publishes its
+ * events. The engine runs in one of two <i>hosts</i>: the polling connector or the embedded relay.
+ * Both hosts accept these settings under the same keys.
  */
 public class RelaySettings extends AbstractConfig {
 
@@ -216,7 +218,10 @@ public class RelaySettings extends AbstractConfig {
         explicitTopics().entries());
   }
 
-  /** The topics that an event may name as its destination, instead of having its topic derived from its aggregate type. */
+  /**
+   * The topics that an event may name as its destination, instead of having its topic derived from
+   * its aggregate type.
+   */
   public ExplicitTopics explicitTopics() {
     return RuleSettings.explicitTopics(this);
   }
@@ -225,7 +230,8 @@ public class RelaySettings extends AbstractConfig {
    * Whether one relay should own all buckets. This applies only to a host that normally divides the
    * buckets among the running relays.
    *
-   * @param keepsOrder whether the store returns even the events of different aggregates in order, provided that one relay owns all buckets
+   * @param keepsOrder whether the store returns even the events of different aggregates in order,
+   *     provided that one relay owns all buckets
    */
   protected boolean wantsOneOwner(boolean keepsOrder) {
     return false;

@@ -7,7 +7,9 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.store.Event;
 
 /**
- * Sends messages to Kafka for the {@link Engine}, which is the loop that polls the outbox. The engine runs in a <i>host</i>, which is a Connect task or the embedded relay, and each host implements this interface. Only the engine's thread calls its methods.
+ * Sends messages to Kafka for the {@link Engine}, which is the loop that polls the outbox. The
+ * engine runs in a <i>host</i>, which is a Connect task or the embedded relay, and each host
+ * implements this interface. Only the engine's thread calls its methods.
  */
 public interface Sender {
 
@@ -21,7 +23,9 @@ public interface Sender {
 
   /**
    * Sends messages in this order, now or later, and reports the outcome of each through {@link
-   * Outcomes.Receipt#settle}. After a message has been refused, the sender must not send later messages of the same aggregate until the next call of {@link #awaitReady} has returned. The engine can then withdraw those messages before they are sent out of order.
+   * Outcomes.Receipt#settle}. After a message has been refused, the sender must not send later
+   * messages of the same aggregate until the next call of {@link #awaitReady} has returned. The
+   * engine can then withdraw those messages before they are sent out of order.
    */
   void add(List<Message> messages) throws InterruptedException;
 
@@ -34,15 +38,18 @@ public interface Sender {
   }
 
   /**
-   * Whether the host can publish binary payloads and tombstones. The result is false if the host would publish the text with which the outbox stores such a payload, instead of the bytes or the null value.
+   * Whether the host can publish binary payloads and tombstones. The result is false if the host
+   * would publish the text with which the outbox stores such a payload, instead of the bytes or the
+   * null value.
    */
   default boolean carriesBytes() {
     return true;
   }
 
   /**
-   * Whether to send this test event, which {@code outboxctl} has written to check the pipeline. If the result is false, the engine skips the event, and the sender is responsible for reporting that it was
-   * skipped.
+   * Whether to send this test event, which {@code outboxctl} has written to check the pipeline. If
+   * the result is false, the engine skips the event, and the sender is responsible for reporting
+   * that it was skipped.
    */
   default boolean admitsTestEvent(Message message) throws InterruptedException {
     return true;

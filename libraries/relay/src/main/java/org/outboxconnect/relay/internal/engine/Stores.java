@@ -15,7 +15,8 @@ import org.outboxconnect.relay.store.StoreSession;
 import org.outboxconnect.relay.store.StoreSettings;
 
 /**
- * Creates the {@link OutboxStore} for a database. This class asks each {@link StoreProvider} on the class path, and uses the first provider that supports the database.
+ * Creates the {@link OutboxStore} for a database. This class asks each {@link StoreProvider} on the
+ * class path, and uses the first provider that supports the database.
  */
 public final class Stores {
 
@@ -27,7 +28,8 @@ public final class Stores {
   /**
    * Creates the store for a URL, without connecting.
    *
-   * @throws IllegalArgumentException if the URL is invalid, or if the class path has no provider or no driver for it
+   * @throws IllegalArgumentException if the URL is invalid, or if the class path has no provider or
+   *     no driver for it
    */
   public static OutboxStore forUrl(
       String url,

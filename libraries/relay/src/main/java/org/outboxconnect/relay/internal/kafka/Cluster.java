@@ -5,13 +5,18 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
 
-/** Tracks whether an embedded relay can reach Kafka, and which cluster it reaches. To find out, this class periodically requests the cluster's ID. Such a request is called a <i>probe</i> here. Only one thread may use an instance, except where a method says otherwise. */
+/**
+ * Tracks whether an embedded relay can reach Kafka, and which cluster it reaches. To find out, this
+ * class periodically requests the cluster's ID. Such a request is called a <i>probe</i> here. Only
+ * one thread may use an instance, except where a method says otherwise.
+ */
 final class Cluster implements AutoCloseable {
 
   private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /**
-   * How long Kafka may be silent before it counts as unreachable. By then, two probes in a row have failed.
+   * How long Kafka may be silent before it counts as unreachable. By then, two probes in a row have
+   * failed.
    */
   private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(20);
 
@@ -55,7 +60,10 @@ final class Cluster implements AutoCloseable {
     hasAnswered = true;
   }
 
-  /** Whether Kafka has answered neither a probe nor a sent message for longer than {@link #SILENCE_NANOS}. This method also starts the next probe if it is due, but does not block. */
+  /**
+   * Whether Kafka has answered neither a probe nor a sent message for longer than {@link
+   * #SILENCE_NANOS}. This method also starts the next probe if it is due, but does not block.
+   */
   boolean isUnreachable() {
     long now = System.nanoTime();
     if (now - nextProbeNanos >= 0) {
@@ -87,7 +95,8 @@ final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Replaces the admin client with a new instance. After a failure, the old client would go on retrying and logging. It may also be unusable, because its thread may have died.
+   * Replaces the admin client with a new instance. After a failure, the old client would go on
+   * retrying and logging. It may also be unusable, because its thread may have died.
    */
   void replaceAdmin() {
     admin.close();

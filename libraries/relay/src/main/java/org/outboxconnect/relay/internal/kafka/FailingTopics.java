@@ -43,7 +43,8 @@ final class FailingTopics {
   }
 
   /**
-   * Whether the message goes to a failing topic or partition. The relay sends such a message only to test whether the outage has ended.
+   * Whether the message goes to a failing topic or partition. The relay sends such a message only
+   * to test whether the outage has ended.
    */
   boolean contains(Receipt receipt) {
     return !causes.isEmpty()

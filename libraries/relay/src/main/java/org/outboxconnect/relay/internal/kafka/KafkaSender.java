@@ -113,7 +113,10 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     return hasConnected;
   }
 
-  /** Whether the application's producer settings, such as its credentials, have changed since the last call. */
+  /**
+   * Whether the application's producer settings, such as its credentials, have changed since the
+   * last call.
+   */
   public boolean hasNewSettings() {
     return settings.refresh();
   }
@@ -125,7 +128,10 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   }
 
   /**
-   * Checks the configured list of topics whose records the application sends through the outbox. Warns about each listed topic that is missing, or that the relay may not write to. Nothing else would reveal a misspelled name in the list: the application's sends to the correctly spelled topic would bypass the outbox, and would still arrive.
+   * Checks the configured list of topics whose records the application sends through the outbox.
+   * Warns about each listed topic that is missing, or that the relay may not write to. Nothing else
+   * would reveal a misspelled name in the list: the application's sends to the correctly spelled
+   * topic would bypass the outbox, and would still arrive.
    */
   public void warnAboutMissing(ExplicitTopics listed) throws InterruptedException {
     Set<String> literals = new HashSet<>(listed.entries());
@@ -163,7 +169,10 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   }
 
   /**
-   * Returns the cluster's ID, which this relay declares to the other relays of the outbox. The result is null while this sender is disconnected, even if the ID is known. A relay that is stopping leaves its remaining events to any relay that has declared a cluster, and a disconnected relay could not publish those events.
+   * Returns the cluster's ID, which this relay declares to the other relays of the outbox. The
+   * result is null while this sender is disconnected, even if the ID is known. A relay that is
+   * stopping leaves its remaining events to any relay that has declared a cluster, and a
+   * disconnected relay could not publish those events.
    */
   @Override
   public @Nullable String cluster() {
@@ -210,7 +219,10 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     }
     OrderedProducer current = producer;
     if (current != null && current.isBroken()) {
-      // A broken producer cancels all its messages, and the relay then reads their events again. Close the producer first, because closing waits until every message has been cancelled. To keep the order, no event may be read again while a later event still awaits its cancellation.
+      // A broken producer cancels all its messages, and the relay then reads their events again.
+      // Close the producer first, because closing waits until every message has been cancelled. To
+      // keep the order, no event may be read again while a later event still awaits its
+      // cancellation.
       closeProducer();
       if (current.owesOutcomes()) {
         throw abandonSession();
@@ -238,7 +250,9 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
 
   /**
    * Disconnects, and returns an exception that makes the relay close its database session and start
-   * again. This is needed when the producer has stopped reporting whether its sends succeeded. If the session continued, the events of those sends would stay in flight, and later events would arrive before them.
+   * again. This is needed when the producer has stopped reporting whether its sends succeeded. If
+   * the session continued, the events of those sends would stay in flight, and later events would
+   * arrive before them.
    */
   private IllegalStateException abandonSession() {
     disconnect();
@@ -287,14 +301,16 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
 
   /**
    * Sends the queued messages that fit the {@link SendWindow}, which limits the bytes in flight.
-   * Call this method only after a poll of the outbox in which {@link #awaitReady} has returned true.
+   * Call this method only after a poll of the outbox in which {@link #awaitReady} has returned
+   * true.
    */
   public void release() throws InterruptedException {
     OrderedProducer current = requireNonNull(producer);
     Map<String, Integer> partitions = new HashMap<>();
     hasRefused = false;
     int sent = 0;
-    // Stop as soon as a message is refused because its topic or partition is unavailable (hasRefused). Each further send could block until its own timeout.
+    // Stop as soon as a message is refused because its topic or partition is unavailable
+    // (hasRefused). Each further send could block until its own timeout.
     while (!queue.isEmpty() && !hasRefused && current.hasRoom()) {
       Message message = queue.remove();
       try {

@@ -27,11 +27,16 @@ import org.outboxconnect.relay.internal.engine.Partition;
 import org.outboxconnect.relay.internal.engine.Refusal;
 
 /**
- * Wraps a Kafka producer, so that an event never reaches Kafka ahead of an earlier event of its aggregate whose send has failed.
+ * Wraps a Kafka producer, so that an event never reaches Kafka ahead of an earlier event of its
+ * aggregate whose send has failed.
  *
  * <p>A plain Kafka producer goes on sending after a record has been refused or has expired. This
  * class cancels the aggregate's later messages instead. If such a message is already in the Kafka
- * producer's buffer, the only way to cancel it is to close the producer from its callback, which cancels all other buffered messages too. <p>The <i>outcome</i> of a message is either Kafka's acknowledgement or a {@link Refusal}. An <i>outage</i> is a refusal that concerns a whole topic or partition, and not just one message.
+ * producer's buffer, the only way to cancel it is to close the producer from its callback, which
+ * cancels all other buffered messages too.
+ *
+ * <p>The <i>outcome</i> of a message is either Kafka's acknowledgement or a {@link Refusal}. An
+ * <i>outage</i> is a refusal that concerns a whole topic or partition, and not just one message.
  */
 final class OrderedProducer {
 
@@ -48,7 +53,9 @@ final class OrderedProducer {
   private static final int ANY_PARTITION = -1;
 
   /**
-   * A message in flight. A <i>probe</i> is a message that is sent to test whether an outage has ended. A probe is recorded with the size 0, because it can stay in flight for the whole outage, and must not use up the {@link SendWindow}, which limits the bytes in flight.
+   * A message in flight. A <i>probe</i> is a message that is sent to test whether an outage has
+   * ended. A probe is recorded with the size 0, because it can stay in flight for the whole outage,
+   * and must not use up the {@link SendWindow}, which limits the bytes in flight.
    *
    * @param ownIndex the index of the message's partition; null if the aggregate ID determines the
    *     partition
@@ -56,7 +63,10 @@ final class OrderedProducer {
   private record Sent(
       Receipt receipt, String aggregate, int partitions, @Nullable Integer ownIndex, int size) {
     /**
-     * The part of the topic that has to wait if this message fails. If the aggregate ID determines the message's partition, only that partition has to wait. In any other case the whole topic has to wait, because the relay can assign a waiting event to a partition only by its aggregate ID.
+     * The part of the topic that has to wait if this message fails. If the aggregate ID determines
+     * the message's partition, only that partition has to wait. In any other case the whole topic
+     * has to wait, because the relay can assign a waiting event to a partition only by its
+     * aggregate ID.
      */
     Partition partition() {
       return ownIndex == null
@@ -118,7 +128,11 @@ final class OrderedProducer {
   }
 
   /**
-   * Waits until the {@link SendWindow} allows more bytes in flight, and returns whether messages can be sent. This method also clears the set of aggregates that have had a failure, so this producer stops cancelling their messages. Before the caller sends again, it must therefore process all outcomes, and must itself keep the later events of those aggregates from being sent.
+   * Waits until the {@link SendWindow} allows more bytes in flight, and returns whether messages
+   * can be sent. This method also clears the set of aggregates that have had a failure, so this
+   * producer stops cancelling their messages. Before the caller sends again, it must therefore
+   * process all outcomes, and must itself keep the later events of those aggregates from being
+   * sent.
    */
   synchronized boolean awaitRoom(long maxMillis) throws InterruptedException {
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(maxMillis);
@@ -187,7 +201,10 @@ final class OrderedProducer {
     }
   }
 
-  /** Registers a message as in flight. If this producer is broken, or an earlier message of the aggregate has failed, this method cancels the message instead, and returns false. */
+  /**
+   * Registers a message as in flight. If this producer is broken, or an earlier message of the
+   * aggregate has failed, this method cancels the message instead, and returns false.
+   */
   private synchronized boolean begin(Sent sent) {
     if (isBroken || failedAggregates.contains(sent.aggregate)) {
       sent.receipt.settle(Refusal.CANCELLED);
@@ -208,7 +225,10 @@ final class OrderedProducer {
     synchronized (this) {
       boolean isLast = lastOfAggregate.remove(sent.aggregate, sent);
       Refusal refusal = error == null ? null : refusalOf(sent, error, isFatal);
-      // A record that the application wrote to the outbox through a Kafka producer has an aggregate type that starts with TYPE_PREFIX. Such records must keep their order even across keys. If an outage makes one of them fail, the producer is therefore closed, which cancels all later records. That is unnecessary for a probe (size 0), because nothing is sent behind a probe.
+      // A record that the application wrote to the outbox through a Kafka producer has an aggregate
+      // type that starts with TYPE_PREFIX. Such records must keep their order even across keys. If
+      // an outage makes one of them fail, the producer is therefore closed, which cancels all later
+      // records. That is unnecessary for a probe (size 0), because nothing is sent behind a probe.
       boolean isOvertaken =
           refusal != null
               && refusal != Refusal.CANCELLED
@@ -227,7 +247,8 @@ final class OrderedProducer {
       unsettled.remove(sent);
       window.settled(sent.size, error == null);
       if (!Thread.currentThread().equals(sendingThread)) {
-        // This callback is not running on the thread that sends, so it runs on the Kafka producer's I/O thread. That proves that the I/O thread is alive.
+        // This callback is not running on the thread that sends, so it runs on the Kafka producer's
+        // I/O thread. That proves that the I/O thread is alive.
         progressNanos = System.nanoTime();
       }
       notifyAll();
@@ -303,7 +324,8 @@ final class OrderedProducer {
   }
 
   /**
-   * Closes the producer at once. No outcome arrives after this method has returned, unless the method is called from one of the producer's callbacks.
+   * Closes the producer at once. No outcome arrives after this method has returned, unless the
+   * method is called from one of the producer's callbacks.
    */
   void close() {
     synchronized (this) {
@@ -315,7 +337,8 @@ final class OrderedProducer {
       // Do not ignore an interrupted close, because the producer's thread may still be sending.
       throw e;
     } catch (KafkaException logged) {
-      // Ignore the failure. The producer's I/O thread has already ended, so nothing more is sent. Only a later step of closing has failed, such as closing the producer's metrics.
+      // Ignore the failure. The producer's I/O thread has already ended, so nothing more is sent.
+      // Only a later step of closing has failed, such as closing the producer's metrics.
     }
   }
 }

@@ -22,8 +22,8 @@ import org.outboxconnect.relay.internal.engine.Message;
 public final class ProducerSettings {
 
   /**
-   * Matches the keys of the application's settings that the relay ignores. These settings would change records or their
-   * partitions, or put them into transactions.
+   * Matches the keys of the application's settings that the relay ignores. These settings would
+   * change records or their partitions, or put them into transactions.
    */
   private static final String DROPPED =
       "(key|value)\\.serializer.*|partitioner\\..*|transaction.*|interceptor\\.classes";
@@ -84,7 +84,8 @@ public final class ProducerSettings {
     settings.put("acks", "all");
     settings.put("enable.idempotence", true);
     settings.put("retries", Integer.MAX_VALUE);
-    // Allow only one request in flight. With more, a later batch could already be on the wire when an earlier batch fails, and its events would arrive out of order.
+    // Allow only one request in flight. With more, a later batch could already be on the wire when
+    // an earlier batch fails, and its events would arrive out of order.
     settings.put("max.in.flight.requests.per.connection", 1);
     settings.put("linger.ms", 0);
     settings.put("batch.size", batchBytes);

@@ -4,16 +4,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the bytes in flight to what Kafka has acknowledged in the last 4 to 8 seconds. The limit thus adapts to the speed of the network. If the limit were fixed, messages on a slow link would expire before they are transmitted, and would be sent
- * again. Not thread-safe.
+ * Limits the bytes in flight to what Kafka has acknowledged in the last 4 to 8 seconds. The limit
+ * thus adapts to the speed of the network. If the limit were fixed, messages on a slow link would
+ * expire before they are transmitted, and would be sent again. Not thread-safe.
  */
 final class SendWindow {
 
   private static final long MIN_BYTES = 128 * 1024;
 
   /**
-   * The upper bound of the limit. The producer's buffer is four times as large, so that a send rarely waits
-   * for memory.
+   * The upper bound of the limit. The producer's buffer is four times as large, so that a send
+   * rarely waits for memory.
    */
   private static final long MAX_BYTES = 8L * 1024 * 1024;
 
@@ -30,7 +31,10 @@ final class SendWindow {
     this.periodStartNanos = nanoTime.getAsLong();
   }
 
-  /** Whether another message may be sent. If nothing is in flight, a message of any size may be sent. */
+  /**
+   * Whether another message may be sent. If nothing is in flight, a message of any size may be
+   * sent.
+   */
   boolean hasRoom() {
     advance();
     return inFlight < Math.max(MIN_BYTES, Math.min(MAX_BYTES, acknowledgedBefore + acknowledged));

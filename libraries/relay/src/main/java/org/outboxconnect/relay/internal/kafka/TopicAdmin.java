@@ -33,8 +33,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lists and creates topics, through an admin client that has the same credentials as the producer. Only one thread may use it, but any thread may
- * close it.
+ * Lists and creates topics, through an admin client that has the same credentials as the producer.
+ * Only one thread may use it, but any thread may close it.
  */
 public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
 
@@ -80,7 +80,9 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
   }
 
   /**
-   * Whether Kafka confirms that the topic has no such partition. If the cached partition count does not include the partition, this method asks Kafka again, because partitions can be added at any time.
+   * Whether Kafka confirms that the topic has no such partition. If the cached partition count does
+   * not include the partition, this method asks Kafka again, because partitions can be added at any
+   * time.
    */
   @Override
   public boolean lacksPartition(String topic, int partition) {
@@ -109,7 +111,8 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
         create(new NewTopic(topic, Optional.of(1), Optional.empty()));
       }
       long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS);
-      // Wait until the topic is listed. The broker that answers may learn of a new topic only a little after its creation.
+      // Wait until the topic is listed. The broker that answers may learn of a new topic only a
+      // little after its creation.
       while (!names().contains(topic) && System.nanoTime() - deadline < 0) {
         TimeUnit.MILLISECONDS.sleep(100);
       }
@@ -177,7 +180,10 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
     }
   }
 
-  /** Requests the cluster's ID. A successful result also proves that the brokers are reachable and accept the credentials. */
+  /**
+   * Requests the cluster's ID. A successful result also proves that the brokers are reachable and
+   * accept the credentials.
+   */
   KafkaFuture<String> cluster() {
     return admin()
         .describeCluster(new DescribeClusterOptions().timeoutMs(TIMEOUT_MILLIS))
@@ -185,7 +191,9 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
   }
 
   /**
-   * Creates a topic if it does not exist. This method first checks whether the topic exists, instead of simply trying to create it. If the producer may only write to the topic, Kafka would deny the attempt to create it, even if the topic exists.
+   * Creates a topic if it does not exist. This method first checks whether the topic exists,
+   * instead of simply trying to create it. If the producer may only write to the topic, Kafka would
+   * deny the attempt to create it, even if the topic exists.
    */
   void createIfMissing(NewTopic topic) throws ExecutionException, InterruptedException {
     try {
@@ -223,7 +231,8 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
   }
 
   /**
-   * Waits for the result of a call, with a timeout. The admin client has a timeout of its own, but cannot enforce it if its background thread has died.
+   * Waits for the result of a call, with a timeout. The admin client has a timeout of its own, but
+   * cannot enforce it if its background thread has died.
    */
   static <T> T await(KafkaFuture<T> call) throws ExecutionException, InterruptedException {
     try {

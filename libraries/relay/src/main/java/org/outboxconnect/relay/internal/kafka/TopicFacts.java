@@ -12,7 +12,8 @@ import org.apache.kafka.common.TopicPartitionInfo;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Kafka has reported about a topic. The facts are requested with the producer's credentials, which this class calls the <i>login</i>, so they depend on the producer's ACLs.
+ * What Kafka has reported about a topic. The facts are requested with the producer's credentials,
+ * which this class calls the <i>login</i>, so they depend on the producer's ACLs.
  *
  * @param settings the topic's settings; null if the login may not read them
  */
@@ -21,7 +22,10 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
   /** The facts of a topic about which Kafka has not answered. */
   public static final TopicFacts UNKNOWN = new TopicFacts(Access.UNKNOWN, null);
 
-  /** Creates facts without details about partitions. The whole topic is treated as a single partition. */
+  /**
+   * Creates facts without details about partitions. The whole topic is treated as a single
+   * partition.
+   */
   public TopicFacts(Access access, @Nullable Settings settings) {
     this(
         access,
@@ -39,7 +43,9 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
     Map<Integer, Integer> doubtful = new HashMap<>();
     for (TopicPartitionInfo partition : topic.partitions()) {
       int inSync = partition.isr().size();
-      // Recent brokers cap min.insync.replicas at the partition's number of replicas, so a partition can have too few in-sync replicas only if at least one of its replicas is out of sync.
+      // Recent brokers cap min.insync.replicas at the partition's number of replicas, so a
+      // partition can have too few in-sync replicas only if at least one of its replicas is out of
+      // sync.
       boolean lacksReplica = inSync < partition.replicas().size();
       if (partition.leader() == null || partition.leader().id() < 0) {
         unavailable.add(partition.partition());
@@ -60,14 +66,18 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
   /**
    * The state of a topic's partitions.
    *
-   * @param unavailable the indexes of the partitions that have no leader, or too few in-sync replicas
+   * @param unavailable the indexes of the partitions that have no leader, or too few in-sync
+   *     replicas
    * @param doubtful the number of in-sync replicas of each <i>doubtful</i> partition, by partition
    *     index. A partition is doubtful if one of its replicas is out of sync and the topic's
    *     settings cannot be read, so that it is unknown whether enough replicas remain.
    */
   public record Partitions(int count, Set<Integer> unavailable, Map<Integer, Integer> doubtful) {
 
-    /** The lowest number of in-sync replicas among the doubtful partitions; 0 if no partition is doubtful. */
+    /**
+     * The lowest number of in-sync replicas among the doubtful partitions; 0 if no partition is
+     * doubtful.
+     */
     public int fewestInSync() {
       return doubtful.values().stream().min(Integer::compare).orElse(0);
     }
@@ -95,7 +105,8 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
   /**
    * The settings by which a broker validates appended records.
    *
-   * @param maxBytes the size of the largest batch that the topic accepts. It is the smaller of max.message.bytes and segment.bytes, because a batch must also fit into one log segment
+   * @param maxBytes the size of the largest batch that the topic accepts. It is the smaller of
+   *     max.message.bytes and segment.bytes, because a batch must also fit into one log segment
    * @param maxAgeMillis how far a timestamp may lie behind the broker's clock
    * @param maxLeadMillis how far a timestamp may lie ahead of the broker's clock
    */
@@ -104,7 +115,9 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
 
     static Settings of(Config config) {
       boolean checksTime = !text(config, "message.timestamp.type").equals("LogAppendTime");
-      // Read the default for the two limits message.timestamp.before.max.ms and message.timestamp.after.max.ms. Before Kafka 4.0, both default to message.timestamp.difference.max.ms. Kafka 4.0 does not have that setting.
+      // Read the default for the two limits message.timestamp.before.max.ms and
+      // message.timestamp.after.max.ms. Before Kafka 4.0, both default to
+      // message.timestamp.difference.max.ms. Kafka 4.0 does not have that setting.
       long either = number(config, "message.timestamp.difference.max.ms", Long.MAX_VALUE);
       return new Settings(
           Math.min(

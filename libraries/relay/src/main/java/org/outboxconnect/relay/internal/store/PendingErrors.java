@@ -7,12 +7,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts publish errors and quarantined events in memory, so that counting never blocks the relay. Another thread later adds the counts to the outbox's status in the database.
+ * Counts publish errors and quarantined events in memory, so that counting never blocks the relay.
+ * Another thread later adds the counts to the outbox's status in the database.
  */
 public class PendingErrors {
   /**
-   * The map key for the counts that are not attributed to a particular table. These counts apply to the relay's own outbox or, for a CDC
-   * relay, to all outboxes of its slot.
+   * The map key for the counts that are not attributed to a particular table. These counts apply to
+   * the relay's own outbox or, for a CDC relay, to all outboxes of its slot.
    */
   private static final String OWN = "";
 

@@ -11,7 +11,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Periodically renews a relay's session with its database, so that the session does not time out
- * while this process runs. The relay owns its buckets through that session. The renewal runs on its own thread. It cannot be a part of each poll, because Kafka Connect does not poll a task that is paused or whose producer is blocked.
+ * while this process runs. The relay owns its buckets through that session. The renewal runs on its
+ * own thread. It cannot be a part of each poll, because Kafka Connect does not poll a task that is
+ * paused or whose producer is blocked.
  */
 public final class Renewal implements AutoCloseable {
   /** The error for a session that was not renewed in time. */

@@ -11,7 +11,8 @@ import org.outboxconnect.storeadmin.StoreUrl;
  * The address of a document store.
  *
  * @param url the URL without the parameter {@code retentionDays}
- * @param retention how long published events are kept, as given by {@code retentionDays}; null if the URL lacks that parameter
+ * @param retention how long published events are kept, as given by {@code retentionDays}; null if
+ *     the URL lacks that parameter
  */
 public record Address(StoreUrl url, @Nullable Duration retention) {
 

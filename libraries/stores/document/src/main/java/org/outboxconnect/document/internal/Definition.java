@@ -3,14 +3,18 @@ package org.outboxconnect.document.internal;
 import java.util.List;
 import org.outboxconnect.storeadmin.Finding;
 
-/** Checks, creates and removes the collections, tables and indexes that an outbox or inbox needs in a document store. */
+/**
+ * Checks, creates and removes the collections, tables and indexes that an outbox or inbox needs in
+ * a document store.
+ */
 public interface Definition {
 
   /** Whether any of the collections, tables and indexes exists. */
   boolean exists();
 
   /**
-   * Whether all of the collections, tables and indexes exist. The default implementation assumes that all of them exist if any of them exists.
+   * Whether all of the collections, tables and indexes exist. The default implementation assumes
+   * that all of them exist if any of them exists.
    */
   default boolean isComplete() {
     return exists();

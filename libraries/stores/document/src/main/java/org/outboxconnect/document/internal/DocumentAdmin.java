@@ -40,7 +40,9 @@ final class DocumentAdmin implements StoreAdmin {
   }
 
   /**
-   * Lists the installed outboxes. The name alone does not identify an outbox, because one of the application's collections may have a similar name. This method therefore looks for the {@link SharedState} record, in which every installed outbox keeps the state of its relays.
+   * Lists the installed outboxes. The name alone does not identify an outbox, because one of the
+   * application's collections may have a similar name. This method therefore looks for the {@link
+   * SharedState} record, in which every installed outbox keeps the state of its relays.
    */
   @Override
   public List<String> outboxes() {
@@ -53,7 +55,9 @@ final class DocumentAdmin implements StoreAdmin {
 
   /**
    * Whether a candidate is an installed outbox. A {@link SharedState} with version 0 does not prove
-   * that by itself, because the DynamoDB implementation returns such a state for every table whose primary key is defined like an outbox's. For version 0, this method therefore also requires {@code exists()} to be true.
+   * that by itself, because the DynamoDB implementation returns such a state for every table whose
+   * primary key is defined like an outbox's. For version 0, this method therefore also requires
+   * {@code exists()} to be true.
    */
   static boolean isOutbox(EventCollection candidate) {
     return candidate.state().filter(state -> state.version() > 0 || candidate.exists()).isPresent();

@@ -3,7 +3,10 @@ package org.outboxconnect.document.internal;
 import java.util.List;
 import org.outboxconnect.storeadmin.Finding;
 
-/** A client for the database of a document store. Creating the client does not wait for a server. Thread-safe. */
+/**
+ * A client for the database of a document store. Creating the client does not wait for a server.
+ * Thread-safe.
+ */
 public interface DocumentDatabase extends AutoCloseable {
 
   /** Returns the names of the collections or tables that may be outboxes. */

@@ -10,7 +10,8 @@ import org.outboxconnect.storeadmin.InboxAdmin;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
 /**
- * An inbox that holds only the IDs of applied events. It has no dead letters, because only {@code InboxConsumer} records dead letters, and that class works only with JDBC.
+ * An inbox that holds only the IDs of applied events. It has no dead letters, because only {@code
+ * InboxConsumer} records dead letters, and that class works only with JDBC.
  */
 final class DocumentInbox extends DocumentInstallable<Definition> implements InboxAdmin {
 

@@ -29,7 +29,10 @@ abstract class DocumentInstallable<D extends Definition> implements Installable 
   /**
    * Returns the change that creates the missing objects of this part; empty if nothing is missing.
    *
-   * <p>The part's names must not clash with the application's own collections. For a new part, this method checks that at once, so that an installation of several parts is refused before it has changed anything. For an upgrade, the check is postponed until the change runs. The reason is that {@code outboxctl doctor} calls this method too, and may lack the privileges for the check.
+   * <p>The part's names must not clash with the application's own collections. For a new part, this
+   * method checks that at once, so that an installation of several parts is refused before it has
+   * changed anything. For an upgrade, the check is postponed until the change runs. The reason is
+   * that {@code outboxctl doctor} calls this method too, and may lack the privileges for the check.
    */
   @Override
   public Optional<Change> installation() {
@@ -43,7 +46,9 @@ abstract class DocumentInstallable<D extends Definition> implements Installable 
   }
 
   /**
-   * Returns the whole installation script, even if the part is already installed. The script is still useful then, because it lists the required privileges, and also indexes whose existence this code cannot check.
+   * Returns the whole installation script, even if the part is already installed. The script is
+   * still useful then, because it lists the required privileges, and also indexes whose existence
+   * this code cannot check.
    */
   @Override
   public String script() {

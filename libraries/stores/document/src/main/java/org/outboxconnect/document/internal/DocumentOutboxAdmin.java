@@ -19,14 +19,19 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
 import org.outboxconnect.storeadmin.Replays;
 
 /**
- * Administers one outbox in a document store. It computes ages by comparing this machine's clock with times that the writers and relays have stored, so a difference between their clocks affects the ages.
+ * Administers one outbox in a document store. It computes ages by comparing this machine's clock
+ * with times that the writers and relays have stored, so a difference between their clocks affects
+ * the ages.
  */
 final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
     implements OutboxAdmin {
 
   static final Selection EVERYTHING = new Selection(null, null, null, null, null, null);
 
-  /** The maximum number of waiting events that are counted. Counting is limited because each counted event can cost one read in the store. */
+  /**
+   * The maximum number of waiting events that are counted. Counting is limited because each counted
+   * event can cost one read in the store.
+   */
   static final int MAX_COUNTED = 10_000;
 
   private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(1);
@@ -69,7 +74,8 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
   }
 
   /**
-   * Counts the unpublished events. This method scans the whole collection instead of using the index of unpublished events, because that index can lag and omits invalid events.
+   * Counts the unpublished events. This method scans the whole collection instead of using the
+   * index of unpublished events, because that index can lag and omits invalid events.
    */
   @Override
   public long undelivered() {
@@ -120,8 +126,9 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
   }
 
   /**
-   * Returns the relays that hold buckets and have recently renewed their {@link Lease}, which is their claim to those buckets. A relay that has died stays listed in the {@link SharedState} until another relay removes it, so being listed does not prove that a relay
-   * is running.
+   * Returns the relays that hold buckets and have recently renewed their {@link Lease}, which is
+   * their claim to those buckets. A relay that has died stays listed in the {@link SharedState}
+   * until another relay removes it, so being listed does not prove that a relay is running.
    */
   static List<SharedState.Member> running(SharedState state) {
     return state.members.values().stream()
@@ -136,7 +143,9 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
   }
 
   /**
-   * The age of the oldest waiting event that matches {@code counts}. The list {@code waiting} is ordered by sequence number and not by age. If it was cut off at {@link #MAX_COUNTED}, it may therefore lack the oldest event, so this method queries the store for that event instead.
+   * The age of the oldest waiting event that matches {@code counts}. The list {@code waiting} is
+   * ordered by sequence number and not by age. If it was cut off at {@link #MAX_COUNTED}, it may
+   * therefore lack the oldest event, so this method queries the store for that event instead.
    */
   private Duration oldestAge(List<Item> waiting, Predicate<Item> counts) {
     Stream<Item> candidates =

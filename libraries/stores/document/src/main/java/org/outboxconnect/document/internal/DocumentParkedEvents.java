@@ -97,7 +97,9 @@ record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
   }
 
   /**
-   * Releases parked events, so that the relay retries them. The changed entries are stored by a compare-and-swap of the {@link SharedState}, which fails if an entry has changed since it was read. Each attempt at that swap therefore reads the entries again.
+   * Releases parked events, so that the relay retries them. The changed entries are stored by a
+   * compare-and-swap of the {@link SharedState}, which fails if an entry has changed since it was
+   * read. Each attempt at that swap therefore reads the entries again.
    */
   @Override
   public void release(List<String> ids) {
@@ -119,7 +121,9 @@ record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
   }
 
   /**
-   * Marks events as discarded, and removes their parked entries. The events are marked first. In the opposite order, an event would briefly be neither parked nor discarded, and the relay would send it.
+   * Marks events as discarded, and removes their parked entries. The events are marked first. In
+   * the opposite order, an event would briefly be neither parked nor discarded, and the relay would
+   * send it.
    */
   void discardItems(List<Item> items) {
     Instant now = Instant.now();

@@ -24,7 +24,8 @@ import org.outboxconnect.storeadmin.StoreAdminException;
 final class DocumentReplay implements OutboxAdmin.Replay {
 
   /**
-   * The maximum number of events in a replay. The limit is needed because the events are sorted in memory. The store has no index of published events that could sort them.
+   * The maximum number of events in a replay. The limit is needed because the events are sorted in
+   * memory. The store has no index of published events that could sort them.
    */
   private static final int MAX_EVENTS = 200_000;
 
@@ -99,7 +100,9 @@ final class DocumentReplay implements OutboxAdmin.Replay {
   }
 
   /**
-   * Makes up to {@code limit} of the remaining events pending, and returns their number. An event cannot be made pending if it has expired, or if another process has already replayed it. If that applies to all events of a batch, this method continues with the next batch.
+   * Makes up to {@code limit} of the remaining events pending, and returns their number. An event
+   * cannot be made pending if it has expired, or if another process has already replayed it. If
+   * that applies to all events of a batch, this method continues with the next batch.
    */
   @Override
   public int advance(int limit) {

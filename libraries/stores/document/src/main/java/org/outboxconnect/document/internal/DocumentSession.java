@@ -20,7 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A relay's session with a document store. A session is one period in which the relay is connected and can own buckets. It holds a {@link Lease}, which is its claim to those buckets. It also has its own database client, and its own {@link Feed}, which wakes the relay when events are written.
+ * A relay's session with a document store. A session is one period in which the relay is connected
+ * and can own buckets. It holds a {@link Lease}, which is its claim to those buckets. It also has
+ * its own database client, and its own {@link Feed}, which wakes the relay when events are written.
  */
 final class DocumentSession implements StoreSession {
 
@@ -63,12 +65,14 @@ final class DocumentSession implements StoreSession {
     this.inspection = new Inspection(outbox, lease);
     this.retention = new Retention(outbox, store.address);
     this.reader = new EventReader(outbox, store.settings, feed, database.isMetered());
-    // Read the shared state only to check that the outbox is installed. This check comes first because it gives the clearest error message if the outbox is missing.
+    // Read the shared state only to check that the outbox is installed. This check comes first
+    // because it gives the clearest error message if the outbox is missing.
     SharedState.read(outbox);
     outbox.requireDurable();
     outbox.rehearse();
     Set<String> abandoned = Set.copyOf(store.abandoned);
-    // If the database's reply is lost, begin() throws although it has stored the lease. So until begin() returns, list the lease as abandoned, which makes the relay's next session remove it.
+    // If the database's reply is lost, begin() throws although it has stored the lease. So until
+    // begin() returns, list the lease as abandoned, which makes the relay's next session remove it.
     store.abandoned.add(lease.id);
     lease.begin(store.instance, abandoned);
     store.abandoned.removeAll(abandoned);
@@ -121,7 +125,9 @@ final class DocumentSession implements StoreSession {
     return call(
         () -> {
           if (inspection.runIfDue(query.buckets(), firstParked.keySet())) {
-            // The periodic check for invalid events has just run, and may have parked some. Return an empty result, which makes the relay reload the parked events, including those that other relays have parked.
+            // The periodic check for invalid events has just run, and may have parked some. Return
+            // an empty result, which makes the relay reload the parked events, including those that
+            // other relays have parked.
             return Optional.empty();
           }
           Batch batch = reader.read(query);
@@ -237,7 +243,10 @@ final class DocumentSession implements StoreSession {
   }
 
   /**
-   * Checks periodically whether a parked event has been published or deleted. A relay that formerly owned the event's bucket can publish the event, and an operator can delete it. Neither changes the event's {@link ParkedEntry}, so the entries alone do not reveal this. Each check reads only one parked event, and the events take turns, so that the cost does not depend on the number of
+   * Checks periodically whether a parked event has been published or deleted. A relay that formerly
+   * owned the event's bucket can publish the event, and an operator can delete it. Neither changes
+   * the event's {@link ParkedEntry}, so the entries alone do not reveal this. Each check reads only
+   * one parked event, and the events take turns, so that the cost does not depend on the number of
    * parked events.
    */
   private boolean isOneGone() {
@@ -279,7 +288,9 @@ final class DocumentSession implements StoreSession {
   }
 
   /**
-   * Ends the lease and closes the client. If the last operation has failed, this method leaves the lease for the relay's next session to end, so that closing does not wait for the failing database again.
+   * Ends the lease and closes the client. If the last operation has failed, this method leaves the
+   * lease for the relay's next session to end, so that closing does not wait for the failing
+   * database again.
    */
   @Override
   public void close() {

@@ -14,7 +14,10 @@ import org.outboxconnect.relay.store.StoreSession;
 import org.outboxconnect.relay.store.StoreSettings;
 import org.outboxconnect.storeadmin.Finding;
 
-/** Gives the polling relay access to one outbox in a document store. The relay works through a {@link DocumentSession}, which is one period in which it is connected and can own buckets. */
+/**
+ * Gives the polling relay access to one outbox in a document store. The relay works through a
+ * {@link DocumentSession}, which is one period in which it is connected and can own buckets.
+ */
 final class DocumentStore implements OutboxStore {
 
   final Address address;
@@ -35,7 +38,10 @@ final class DocumentStore implements OutboxStore {
 
   private volatile boolean hasWorked;
 
-  /** The database client for the operations that need no {@link DocumentSession}, such as recording errors. It is created at its first use. */
+  /**
+   * The database client for the operations that need no {@link DocumentSession}, such as recording
+   * errors. It is created at its first use.
+   */
   private final AtomicReference<@Nullable DocumentDatabase> shared = new AtomicReference<>();
 
   DocumentStore(

@@ -10,13 +10,15 @@ import java.util.function.Predicate;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 
 /**
- * The operations on one outbox that each document store implements in its own way. On failure, they throw the exceptions of the database vendor's SDK. Implementations are thread-safe.
+ * The operations on one outbox that each document store implements in its own way. On failure, they
+ * throw the exceptions of the database vendor's SDK. Implementations are thread-safe.
  */
 public interface EventCollection extends Definition {
 
   /**
-   * Lists the durable, unpublished events of these buckets. An implementation may omit the payload and headers, or include them only for small events. Each event comes after the earlier unpublished events of its
-   * aggregate. One run through this cursor is called a <i>pass</i>.
+   * Lists the durable, unpublished events of these buckets. An implementation may omit the payload
+   * and headers, or include them only for small events. Each event comes after the earlier
+   * unpublished events of its aggregate. One run through this cursor is called a <i>pass</i>.
    *
    * @param includesHeld if false, the cursor may omit the events that are held (see {@link #hold})
    * @param wanted selects the events that the caller needs; the cursor may omit any other event,
@@ -30,7 +32,9 @@ public interface EventCollection extends Definition {
   }
 
   /**
-   * Like {@link #pending}, but only for the aggregates with the oldest events. The relay calls this method after a pass was ended for exceeding {@link #maxPass}. Such a pass never reached the events with high sequence numbers, however old those events are.
+   * Like {@link #pending}, but only for the aggregates with the oldest events. The relay calls this
+   * method after a pass was ended for exceeding {@link #maxPass}. Such a pass never reached the
+   * events with high sequence numbers, however old those events are.
    */
   default Cursor pendingOfOldest(Set<Integer> buckets, boolean includesHeld) {
     return () -> null;
@@ -40,13 +44,19 @@ public interface EventCollection extends Definition {
   Optional<Item> oldest(Predicate<Item> matches);
 
   /**
-   * Returns events of these buckets that {@link #pending} may miss because they have an invalid field. The list can be incomplete, because an implementation returns only the events that are cheap to find.
+   * Returns events of these buckets that {@link #pending} may miss because they have an invalid
+   * field. The list can be incomplete, because an implementation returns only the events that are
+   * cheap to find.
    */
   default List<Item> suspects(Set<Integer> buckets) {
     return List.of();
   }
 
-  /** Throws if new events cannot become durable, for example because writes do not reach a majority of a MongoDB replica set. Reads return only durable events, so without this check the outbox would merely look empty. */
+  /**
+   * Throws if new events cannot become durable, for example because writes do not reach a majority
+   * of a MongoDB replica set. Reads return only durable events, so without this check the outbox
+   * would merely look empty.
+   */
   default void requireDurable() {}
 
   /**
@@ -64,13 +74,17 @@ public interface EventCollection extends Definition {
     return () -> null;
   }
 
-  /** Whether held events are invisible to relays that run an earlier release of Outbox Connect. If so, a {@link Fence} must keep those relays away from the buckets that have held events. */
+  /**
+   * Whether held events are invisible to relays that run an earlier release of Outbox Connect. If
+   * so, a {@link Fence} must keep those relays away from the buckets that have held events.
+   */
   default boolean hidesHeld() {
     return false;
   }
 
   /**
-   * Checks that the relay has the privileges to mark events as published, without changing any event. If a privilege is missing, this method fails as {@link #mark} would.
+   * Checks that the relay has the privileges to mark events as published, without changing any
+   * event. If a privilege is missing, this method fails as {@link #mark} would.
    */
   default void rehearse() {}
 
@@ -95,7 +109,9 @@ public interface EventCollection extends Definition {
   void mark(List<Item> items, Instant now, Instant expiresAt, boolean isDiscarded);
 
   /**
-   * Makes published events pending again, in the order of the list, and cancels their expiry. Returns the number of changed events. An event that already has these replay headers is skipped, because the same replay has already included it.
+   * Makes published events pending again, in the order of the list, and cancels their expiry.
+   * Returns the number of changed events. An event that already has these replay headers is
+   * skipped, because the same replay has already included it.
    */
   int replay(List<Item> items, String replayHeaders);
 
@@ -112,7 +128,8 @@ public interface EventCollection extends Definition {
   List<String> entries();
 
   /**
-   * Replaces the {@link SharedState} and changes parked entries ({@link ParkedEntry}) in one compare-and-swap. Nothing is stored if the state has changed since it was read.
+   * Replaces the {@link SharedState} and changes parked entries ({@link ParkedEntry}) in one
+   * compare-and-swap. Nothing is stored if the state has changed since it was read.
    *
    * @param state the new state, with a version one above the one that was read
    * @param entries the changed entries by name; an empty string deletes one
@@ -121,7 +138,9 @@ public interface EventCollection extends Definition {
   boolean swap(Versioned state, Map<String, String> entries);
 
   /**
-   * Follows the store's change feed, which reports new writes, until the feed fails or the thread is interrupted. This method runs {@code signal} as soon as the feed is connected, and whenever new events have been written.
+   * Follows the store's change feed, which reports new writes, until the feed fails or the thread
+   * is interrupted. This method runs {@code signal} as soon as the feed is connected, and whenever
+   * new events have been written.
    */
   void watch(Runnable signal) throws InterruptedException;
 

@@ -20,13 +20,18 @@ import org.outboxconnect.relay.store.StoreSession;
 import org.outboxconnect.relay.store.StoreSettings;
 
 /**
- * Reads the unpublished events in passes. A pass is one run through an {@link EventCollection#pending} cursor. It can span many calls of {@code read}, so that a backlog is listed only once.
+ * Reads the unpublished events in passes. A pass is one run through an {@link
+ * EventCollection#pending} cursor. It can span many calls of {@code read}, so that a backlog is
+ * listed only once.
  *
- * <p>If the cursor lists events without their payloads and headers, the reader fetches that content for each batch. The fetch also drops the events that have been published meanwhile.
+ * <p>If the cursor lists events without their payloads and headers, the reader fetches that content
+ * for each batch. The fetch also drops the events that have been published meanwhile.
  *
- * <p>A <i>held</i> event is a waiting event that has been moved out of the range that normal passes read. Only the first complete pass after a {@link StoreSession#rescan} lists held events.
+ * <p>A <i>held</i> event is a waiting event that has been moved out of the range that normal passes
+ * read. Only the first complete pass after a {@link StoreSession#rescan} lists held events.
  *
- * <p>A cursor reads from a snapshot that stays valid for a limited time. The reader ends a pass that exceeds this time. The next pass then lists only the aggregates with the oldest events.
+ * <p>A cursor reads from a snapshot that stays valid for a limited time. The reader ends a pass
+ * that exceeds this time. The next pass then lists only the aggregates with the oldest events.
  */
 final class EventReader implements AutoCloseable {
 
@@ -40,8 +45,9 @@ final class EventReader implements AutoCloseable {
   private final boolean isMetered;
 
   /**
-   * The stored item of each event that the relay is tracking, such as an event that is in flight or parked. The items have no payload or headers. The
-   * thread that marks events as published reads this map too.
+   * The stored item of each event that the relay is tracking, such as an event that is in flight or
+   * parked. The items have no payload or headers. The thread that marks events as published reads
+   * this map too.
    */
   private final Map<Event, Item> items = new ConcurrentHashMap<>();
 
@@ -52,7 +58,8 @@ final class EventReader implements AutoCloseable {
   private final Map<Event, Item> heldBack = new HashMap<>();
 
   /**
-   * The events that the relay was tracking when the pass began. The pass can still list such an event after it has been published, so the event is fetched again before it is returned.
+   * The events that the relay was tracking when the pass began. The pass can still list such an
+   * event after it has been published, so the event is fetched again before it is returned.
    */
   private Set<Event> knownAtStart = Set.of();
 
@@ -118,7 +125,10 @@ final class EventReader implements AutoCloseable {
         List.copyOf(heldBack.keySet()));
   }
 
-  /** Whether to begin a new pass. If the store charges for each read, an idle relay skips most polls. */
+  /**
+   * Whether to begin a new pass. If the store charges for each read, an idle relay skips most
+   * polls.
+   */
   private boolean isDue() {
     return feed.takeNews()
         || !isMetered

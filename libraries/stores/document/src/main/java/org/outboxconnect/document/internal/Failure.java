@@ -19,7 +19,8 @@ public enum Failure {
       StoreAdminException.Kind.LOGIN,
       "check the credentials; for a MongoDB login of another database, add authSource=admin or its name to the URL"),
   /**
-   * The store has refused credentials that it accepted before. The relay retries, because the refusal can be brief, for example while a token or a clock is being corrected.
+   * The store has refused credentials that it accepted before. The relay retries, because the
+   * refusal can be brief, for example while a token or a clock is being corrected.
    */
   LOGIN_LOST(
       StoreException.Kind.TRANSIENT,
@@ -53,7 +54,10 @@ public enum Failure {
     this.hint = hint;
   }
 
-  /** An exception that carries its own kind of {@code Failure}. This module and the stores' implementations throw it, whereas an exception of a vendor's SDK has to be classified. */
+  /**
+   * An exception that carries its own kind of {@code Failure}. This module and the stores'
+   * implementations throw it, whereas an exception of a vendor's SDK has to be classified.
+   */
   public static final class Known extends RuntimeException implements Hinted.Failure {
     private static final long serialVersionUID = 1L;
     final Failure failure;
@@ -79,7 +83,9 @@ public enum Failure {
   }
 
   /**
-   * Creates the exception that reports that a collection belongs to the application and not to Outbox Connect. It keeps an installation from taking that collection over, and a removal from dropping it.
+   * Creates the exception that reports that a collection belongs to the application and not to
+   * Outbox Connect. It keeps an installation from taking that collection over, and a removal from
+   * dropping it.
    */
   public static Known foreign(String name) {
     return new Known(

@@ -9,7 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows the store's change feed on a thread of its own. The feed only notifies the relay that there are new events, and the relay then reads them from the outbox. A failure of the feed therefore delays events, but loses none.
+ * Follows the store's change feed on a thread of its own. The feed only notifies the relay that
+ * there are new events, and the relay then reads them from the outbox. A failure of the feed
+ * therefore delays events, but loses none.
  */
 final class Feed implements AutoCloseable {
 

@@ -10,8 +10,10 @@ import java.util.stream.Stream;
 /**
  * Keeps relays of earlier releases away from buckets that have held events. A <i>held</i> event is
  * a waiting event that has been moved out of the range that normal polls read. Earlier releases
- * cannot see such an event, so they would send the later events of its aggregate first. The {@link SharedState} lists the relays as its <i>members</i>, each with its buckets. The fence is an additional member that stands for no real relay. To an
- * earlier release, the fence looks like a relay that never expires and that owns the buckets with held events.
+ * cannot see such an event, so they would send the later events of its aggregate first. The {@link
+ * SharedState} lists the relays as its <i>members</i>, each with its buckets. The fence is an
+ * additional member that stands for no real relay. To an earlier release, the fence looks like a
+ * relay that never expires and that owns the buckets with held events.
  */
 final class Fence {
 
@@ -19,7 +21,10 @@ final class Fence {
   static final String MEMBER = "held-events";
 
   /**
-   * The fence's timeout. A member is removed if it does not renew its {@link Lease} within its timeout, and the fence never renews, so its timeout is ten years. The outbox's status still does not list the fence as a running relay, because the fence's time of renewal is the epoch (1970), which is more than ten years ago.
+   * The fence's timeout. A member is removed if it does not renew its {@link Lease} within its
+   * timeout, and the fence never renews, so its timeout is ten years. The outbox's status still
+   * does not list the fence as a running relay, because the fence's time of renewal is the epoch
+   * (1970), which is more than ten years ago.
    */
   private static final long TIMEOUT_MILLIS = TimeUnit.DAYS.toMillis(3_650);
 
@@ -45,9 +50,9 @@ final class Fence {
       return;
     }
     Set<Integer> buckets = items.stream().map(Item::bucket).collect(Collectors.toSet());
-    // Block renewals of this relay's lease until the events are marked. A renewal changes the shared state's version, and outbox.hold would then do nothing.
-    synchronized (
-        lease) {
+    // Block renewals of this relay's lease until the events are marked. A renewal changes the
+    // shared state's version, and outbox.hold would then do nothing.
+    synchronized (lease) {
       SharedState stored =
           lease.update(
               (state, own) ->
@@ -60,7 +65,10 @@ final class Fence {
     }
   }
 
-  /** Removes the buckets that this relay owns from the fence, once none of those buckets has a held event. */
+  /**
+   * Removes the buckets that this relay owns from the fence, once none of those buckets has a held
+   * event.
+   */
   void lower(Set<Integer> owned) {
     if (!outbox.hidesHeld() || System.nanoTime() - nextCheckNanos < 0) {
       return;

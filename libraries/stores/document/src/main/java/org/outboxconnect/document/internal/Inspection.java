@@ -11,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Regularly checks for two problems that would leave a relay idle while events wait. The first is that new events cannot become durable, so reads do not return them. The second is that an event lacks an indexed field, so no poll finds it. Not
- * thread-safe.
+ * Regularly checks for two problems that would leave a relay idle while events wait. The first is
+ * that new events cannot become durable, so reads do not return them. The second is that an event
+ * lacks an indexed field, so no poll finds it. Not thread-safe.
  */
 final class Inspection {
   private static final Logger LOG = LoggerFactory.getLogger(Inspection.class);
@@ -28,7 +29,8 @@ final class Inspection {
   }
 
   /**
-   * If an inspection is due, parks the events that no poll can find. Parking alerts an operator, and holds back the later events of the same aggregates. Returns whether an inspection was due.
+   * If an inspection is due, parks the events that no poll can find. Parking alerts an operator,
+   * and holds back the later events of the same aggregates. Returns whether an inspection was due.
    */
   boolean runIfDue(Set<Integer> buckets, Set<String> parkedKeys) {
     if (System.nanoTime() - nextNanos < 0) {
@@ -59,7 +61,8 @@ final class Inspection {
 
   /**
    * Scans the events that were written before the outbox was installed, and parks those that no
-   * poll can find. This scan is needed because no check was in place when those events were written.
+   * poll can find. This scan is needed because no check was in place when those events were
+   * written.
    */
   static void parkEarlierEvents(EventCollection outbox) {
     try (Stream<Item> all = outbox.scan(DocumentOutboxAdmin.EVERYTHING).stream()) {

@@ -44,20 +44,26 @@ public record Item(
   private static final long UNKNOWN_SIZE = 100_000;
 
   /**
-   * The highest value that is accepted from the field {@code size}, which the writer has stored. A higher value is reduced to this limit. The relay parks events that are too large, and a wrong value in that field must not make it park an event.
+   * The highest value that is accepted from the field {@code size}, which the writer has stored. A
+   * higher value is reduced to this limit. The relay parks events that are too large, and a wrong
+   * value in that field must not make it park an event.
    */
   private static final long MAX_CLAIMED_SIZE = 1024 * 1024;
 
   private static final Pattern UUID_TEXT = Pattern.compile(StoredForm.UUID_FORM);
 
-  /** Gives access to the stored fields of an item. A field's value is a String, a Number, an Instant, any other object, or null. */
+  /**
+   * Gives access to the stored fields of an item. A field's value is a String, a Number, an
+   * Instant, any other object, or null.
+   */
   public interface Fields {
     /** Returns the value of a field; null if it is missing or was not read. */
     @Nullable Object get(String name);
   }
 
   /**
-   * Creates an item from its stored fields. If the item has no valid event ID, an ID is derived from its key, so that operators can name it.
+   * Creates an item from its stored fields. If the item has no valid event ID, an ID is derived
+   * from its key, so that operators can name it.
    */
   public static Item of(String key, Fields fields) {
     String id = text(fields, StoredForm.ID);
@@ -96,11 +102,9 @@ public record Item(
             StoredForm.PAYLOAD,
             StoredForm.HEADERS)) {
       Object value = fields.get(name);
-      // Reject only a value that is not a string. A missing field is accepted here, because the relay's validation reports it later.
-      if (value != null
-          && !(value
-              instanceof
-              String)) {
+      // Reject only a value that is not a string. A missing field is accepted here, because the
+      // relay's validation reports it later.
+      if (value != null && !(value instanceof String)) {
         return name;
       }
     }
@@ -142,12 +146,18 @@ public record Item(
     return UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8)).toString();
   }
 
-  /** Whether the event is <i>pending</i>, which means that it has a valid bucket and waits for the relay. */
+  /**
+   * Whether the event is <i>pending</i>, which means that it has a valid bucket and waits for the
+   * relay.
+   */
   public boolean isPending() {
     return bucket != NOT_PENDING;
   }
 
-  /** Whether the event still has to be published. This includes an event that is not pending only because its writer did not store a valid bucket. */
+  /**
+   * Whether the event still has to be published. This includes an event that is not pending only
+   * because its writer did not store a valid bucket.
+   */
   public boolean isUnpublished() {
     return isPending() || publishedAt == null;
   }
@@ -175,7 +185,10 @@ public record Item(
     return !isPending() && publishedAt != null && !ReplayHeaders.DISCARDED.equals(replay);
   }
 
-  /** Returns the bucket that is computed from the event's aggregate ID, regardless of the stored bucket. A replay puts the event into this bucket. */
+  /**
+   * Returns the bucket that is computed from the event's aggregate ID, regardless of the stored
+   * bucket. A replay puts the event into this bucket.
+   */
   public int homeBucket() {
     return StoredForm.bucketOf(String.valueOf(event.aggregateId()));
   }

@@ -16,10 +16,14 @@ import org.outboxconnect.relay.internal.store.Renewal;
 import org.outboxconnect.relay.store.StoreSession;
 
 /**
- * A relay's claim to its buckets, which expires unless the relay renews it. Each {@link DocumentSession} of a relay has one lease. The lease is stored as a <i>member</i> of the {@link SharedState}, which lists the sessions and the buckets that each owns. Thread-safe.
+ * A relay's claim to its buckets, which expires unless the relay renews it. Each {@link
+ * DocumentSession} of a relay has one lease. The lease is stored as a <i>member</i> of the {@link
+ * SharedState}, which lists the sessions and the buckets that each owns. Thread-safe.
  *
- * <p>Expiry does not compare the clocks of different machines. Instead, each member counts its renewals. If another member sees the same count for a whole timeout, it removes the member that has stopped renewing. The observing member measures that timeout with its own monotonic timer. So a member keeps its buckets for at least a timeout from the start of its last
- * renewal.
+ * <p>Expiry does not compare the clocks of different machines. Instead, each member counts its
+ * renewals. If another member sees the same count for a whole timeout, it removes the member that
+ * has stopped renewing. The observing member measures that timeout with its own monotonic timer. So
+ * a member keeps its buckets for at least a timeout from the start of its last renewal.
  */
 final class Lease {
 
@@ -120,7 +124,8 @@ final class Lease {
   }
 
   /**
-   * Checks that the session still owns its buckets, and throws if it does not. A recent renewal is proof enough, so this method contacts the store only if the renewal is overdue.
+   * Checks that the session still owns its buckets, and throws if it does not. A recent renewal is
+   * proof enough, so this method contacts the store only if the renewal is overdue.
    */
   void confirm(String feedProblem) {
     if (hasExpired || nanoTime.getAsLong() - renewedNanos >= timeout.toNanos()) {
@@ -129,7 +134,9 @@ final class Lease {
   }
 
   /**
-   * Joins the relays that share the buckets, and returns this session's share. A share consists of the number of those relays, and this relay's index among them. The result is cached from the last renewal, which saves a read each time, because the relay calls this method every second.
+   * Joins the relays that share the buckets, and returns this session's share. A share consists of
+   * the number of those relays, and this relay's index among them. The result is cached from the
+   * last renewal, which saves a read each time, because the relay calls this method every second.
    */
   StoreSession.Share share() {
     if (!isBalanced) {
@@ -159,9 +166,13 @@ final class Lease {
   }
 
   /**
-   * Returns the destinations that the other live members have declared. A destination is a digest of the topics and the Kafka cluster to which a relay sends events. A relay is refused if its destination conflicts with that of another member.
+   * Returns the destinations that the other live members have declared. A destination is a digest
+   * of the topics and the Kafka cluster to which a relay sends events. A relay is refused if its
+   * destination conflicts with that of another member.
    *
-   * <p>This is the only method of the lease that uses the members' clocks to decide whether they are alive. Counting their renewals would not work here, because a refused relay does not run long enough to observe any. The ownership of buckets does not depend on this method.
+   * <p>This is the only method of the lease that uses the members' clocks to decide whether they
+   * are alive. Counting their renewals would not work here, because a refused relay does not run
+   * long enough to observe any. The ownership of buckets does not depend on this method.
    */
   Map<Integer, String> destinations() {
     Map<Integer, String> peers = new HashMap<>();
@@ -186,7 +197,10 @@ final class Lease {
     SharedState.update(outbox, state -> state.members.remove(id));
   }
 
-  /** Returns the buckets that the {@link Fence} keeps from relays of earlier releases, as of the last renewal. */
+  /**
+   * Returns the buckets that the {@link Fence} keeps from relays of earlier releases, as of the
+   * last renewal.
+   */
   Set<Integer> fenced() {
     return fenced;
   }

@@ -6,10 +6,16 @@ import org.outboxconnect.relay.store.Parked;
 
 /**
  * Named values that are stored with an outbox, such as its version. Each is stored as a {@link
- * ParkedEntry} that has the state {@code RELEASED} and no bucket. The values share a collection with the {@link SharedState} and the entries of parked events. Every version of Outbox Connect decodes all records of that collection, apart from the shared state, as parked entries. A value must therefore look like a parked entry, and every version ignores an entry of this form.
+ * ParkedEntry} that has the state {@code RELEASED} and no bucket. The values share a collection
+ * with the {@link SharedState} and the entries of parked events. Every version of Outbox Connect
+ * decodes all records of that collection, apart from the shared state, as parked entries. A value
+ * must therefore look like a parked entry, and every version ignores an entry of this form.
  */
 public enum Metadata {
-  /** The version of the layout of the outbox's collections and events ({@link StoredForm}). If the value is absent, the version is 1. */
+  /**
+   * The version of the layout of the outbox's collections and events ({@link StoredForm}). If the
+   * value is absent, the version is 1.
+   */
   VERSION,
   /** How long the application wants published events to be kept. See {@link Retention}. */
   RETENTION,
@@ -38,7 +44,10 @@ public enum Metadata {
     return SharedState.update(outbox, state -> state.putUnnoticed(entry));
   }
 
-  /** Whether the outbox has all its collections and indexes, and its stored {@link #VERSION} is at least the version that this release installs. */
+  /**
+   * Whether the outbox has all its collections and indexes, and its stored {@link #VERSION} is at
+   * least the version that this release installs.
+   */
   public static boolean isCurrent(EventCollection outbox) {
     return outbox.isComplete()
         && outbox.shortcomings().isEmpty()

@@ -23,7 +23,10 @@ record ParkedEntry(
     Instant firstAt,
     Instant lastAt) {
 
-  /** Loads the entries that {@code wanted} accepts and whose events are still unpublished, oldest entry first. Each entry is mapped to its event. */
+  /**
+   * Loads the entries that {@code wanted} accepts and whose events are still unpublished, oldest
+   * entry first. Each entry is mapped to its event.
+   */
   static Map<ParkedEntry, Item> load(EventCollection outbox, Predicate<ParkedEntry> wanted) {
     List<ParkedEntry> entries =
         outbox.entries().stream()

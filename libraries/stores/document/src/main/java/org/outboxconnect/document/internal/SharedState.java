@@ -18,13 +18,16 @@ import org.outboxconnect.contract.internal.Line;
 
 /**
  * The state that the relays and operators of an outbox share, such as which relay owns which
- * buckets. It is one record that changes only by compare-and-swap. Each parked event has a separate record, called an <i>entry</i> ({@link ParkedEntry}), and changes to entries are part of the same swap. An update is therefore stored only if
- * nothing that it has read has changed meanwhile. An instance of this class is an in-memory copy of the record, for use by one thread.
+ * buckets. It is one record that changes only by compare-and-swap. Each parked event has a separate
+ * record, called an <i>entry</i> ({@link ParkedEntry}), and changes to entries are part of the same
+ * swap. An update is therefore stored only if nothing that it has read has changed meanwhile. An
+ * instance of this class is an in-memory copy of the record, for use by one thread.
  */
 final class SharedState {
 
   /**
-   * The maximum number of entries that one swap changes. A swap is one transaction, and this limit keeps it below DynamoDB's maximum of 100 actions per transaction.
+   * The maximum number of entries that one swap changes. A swap is one transaction, and this limit
+   * keeps it below DynamoDB's maximum of 100 actions per transaction.
    */
   static final int MAX_ENTRY_CHANGES = 50;
 
@@ -32,7 +35,10 @@ final class SharedState {
   private static final int MAX_ATTEMPTS = 30;
   private static final int MAX_TEXT = 1_000;
 
-  /** One relay's current {@link DocumentSession}. The relay owns its buckets for as long as this member is listed in the state. */
+  /**
+   * One relay's current {@link DocumentSession}. The relay owns its buckets for as long as this
+   * member is listed in the state.
+   */
   static final class Member {
     final String instance;
     final long timeoutMillis;
@@ -41,7 +47,9 @@ final class SharedState {
     long renewals;
 
     /**
-     * When the relay last renewed its {@link Lease}, by the relay's clock. This time decides which relays count as alive in the outbox's status, and when relays compare their {@link #destination}. It never decides who owns a bucket.
+     * When the relay last renewed its {@link Lease}, by the relay's clock. This time decides which
+     * relays count as alive in the outbox's status, and when relays compare their {@link
+     * #destination}. It never decides who owns a bucket.
      */
     Instant renewedAt = Instant.EPOCH;
 
@@ -49,7 +57,9 @@ final class SharedState {
     String feedProblem = "";
 
     /**
-     * A digest of the Kafka cluster and the topics to which the relay sends events. It is 0 if the relay has not declared a digest. It is also 0 after a relay of an earlier release has rewritten the state, because such a relay does not know this field.
+     * A digest of the Kafka cluster and the topics to which the relay sends events. It is 0 if the
+     * relay has not declared a digest. It is also 0 after a relay of an earlier release has
+     * rewritten the state, because such a relay does not know this field.
      */
     int destination;
 

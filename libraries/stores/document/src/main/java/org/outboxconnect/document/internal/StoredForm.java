@@ -19,7 +19,8 @@ import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.StoreSession;
 
 /**
- * Defines how an outbox is laid out in a document store: the names of the collections and fields, and the values that writers, relays and tools must agree on. See docs/guides/document-stores.md.
+ * Defines how an outbox is laid out in a document store: the names of the collections and fields,
+ * and the values that writers, relays and tools must agree on. See docs/guides/document-stores.md.
  */
 public final class StoredForm {
 
@@ -45,7 +46,10 @@ public final class StoredForm {
    */
   public static final String PENDING = "pending";
 
-  /** The field that marks an unpublished event as held. It is true once the event has to wait, and a relay has therefore moved it out of the range that normal polls read. */
+  /**
+   * The field that marks an unpublished event as held. It is true once the event has to wait, and a
+   * relay has therefore moved it out of the range that normal polls read.
+   */
   public static final String HELD = "relay_held";
 
   /**
@@ -83,7 +87,8 @@ public final class StoredForm {
   public static final String STATE_SUFFIX = "_state";
 
   /**
-   * The key of the record in which the {@link SharedState} is stored. That record also marks the outbox as installed.
+   * The key of the record in which the {@link SharedState} is stored. That record also marks the
+   * outbox as installed.
    */
   public static final String STATE_KEY = "state";
 
@@ -105,7 +110,10 @@ public final class StoredForm {
     return (int) (checksum.getValue() % StoreSession.BUCKETS);
   }
 
-  /** Groups events by {@link Event#aggregate}. The events of each aggregate keep the order that they have in {@code rows}. */
+  /**
+   * Groups events by {@link Event#aggregate}. The events of each aggregate keep the order that they
+   * have in {@code rows}.
+   */
   public static Map<String, List<OutboxWriter.Row>> byAggregate(List<OutboxWriter.Row> rows) {
     return rows.stream()
         .collect(
@@ -130,7 +138,8 @@ public final class StoredForm {
   }
 
   /**
-   * Validates the name of an outbox, and returns it without the double quotes that may surround it as an SQL identifier.
+   * Validates the name of an outbox, and returns it without the double quotes that may surround it
+   * as an SQL identifier.
    *
    * @throws IllegalArgumentException if it is invalid or reserved
    */
@@ -147,7 +156,10 @@ public final class StoredForm {
     return name;
   }
 
-  /** Derives the names of outboxes from the given names of collections. An outbox is recognized by its state collection, whose name ends in {@link #STATE_SUFFIX}. */
+  /**
+   * Derives the names of outboxes from the given names of collections. An outbox is recognized by
+   * its state collection, whose name ends in {@link #STATE_SUFFIX}.
+   */
   public static List<String> outboxesAmong(Stream<String> collections) {
     return collections
         .filter(name -> name.matches("[A-Za-z][\\w-]{2,99}" + STATE_SUFFIX))

@@ -21,7 +21,9 @@ import software.amazon.awssdk.services.dynamodb.model.Put;
 import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;
 
 /**
- * Converts between stored events ({@link Item}) and DynamoDB's attribute values. An event's key has two parts. The partition key is the aggregate's type and ID, separated by a space. The sort key is the event's sequence number within its aggregate.
+ * Converts between stored events ({@link Item}) and DynamoDB's attribute values. An event's key has
+ * two parts. The partition key is the aggregate's type and ID, separated by a space. The sort key
+ * is the event's sequence number within its aggregate.
  */
 public final class Attributes {
 
@@ -37,7 +39,11 @@ public final class Attributes {
   public static final String CONFLICT = "TransactionConflict";
 
   /**
-   * The offset that marks an event as held, which means that the event has to wait. The offset is added to the attribute {@code pending}, which normally holds the event's bucket. The new value moves the event to another partition of the index of unpublished events, where normal polls do not look. Every release of Outbox Connect reads only the low 64 bits of {@code pending}, and so still gets the correct bucket.
+   * The offset that marks an event as held, which means that the event has to wait. The offset is
+   * added to the attribute {@code pending}, which normally holds the event's bucket. The new value
+   * moves the event to another partition of the index of unpublished events, where normal polls do
+   * not look. Every release of Outbox Connect reads only the low 64 bits of {@code pending}, and so
+   * still gets the correct bucket.
    */
   private static final BigDecimal HELD = BigDecimal.valueOf(2).pow(64);
 
@@ -93,7 +99,10 @@ public final class Attributes {
     return reason.code() != null && !reason.code().equals("None");
   }
 
-  /** Whether a conflict or throttling has cancelled the action. The AWS SDK does not retry such a cancellation, so the caller has to. */
+  /**
+   * Whether a conflict or throttling has cancelled the action. The AWS SDK does not retry such a
+   * cancellation, so the caller has to.
+   */
   public static boolean isTemporary(CancellationReason reason) {
     return Set.of(CONFLICT, "ThrottlingError", "ProvisionedThroughputExceeded")
         .contains(reason.code());

@@ -9,7 +9,9 @@ import software.amazon.awssdk.services.dynamodb.model.ConditionalCheckFailedExce
 import software.amazon.awssdk.services.dynamodb.model.TransactionConflictException;
 
 /**
- * Retries the writes to one table while it is throttled. These writes include those that mark events as published. The relay waits for them, so it sends events no faster than the table's capacity allows. Thread-safe.
+ * Retries the writes to one table while it is throttled. These writes include those that mark
+ * events as published. The relay waits for them, so it sends events no faster than the table's
+ * capacity allows. Thread-safe.
  */
 final class ConditionalWrites {
   private static final int MAX_CONFLICTS = 5;
@@ -49,7 +51,9 @@ final class ConditionalWrites {
       } catch (ApiCallTimeoutException e) {
         if (lastSuccessNanos - start < 0
             || System.nanoTime() - lastSuccessNanos > MAX_STANDSTILL_NANOS) {
-          // Give up, because no other write has succeeded since this write began, or none has succeeded in the last minute. If other writes do succeed, this write is retried instead, because the timeout then only means that the SDK's own retries took too long.
+          // Give up, because no other write has succeeded since this write began, or none has
+          // succeeded in the last minute. If other writes do succeed, this write is retried
+          // instead, because the timeout then only means that the SDK's own retries took too long.
           throw e;
         }
       }

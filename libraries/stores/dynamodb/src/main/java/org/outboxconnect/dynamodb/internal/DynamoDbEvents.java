@@ -81,8 +81,10 @@ final class DynamoDbEvents extends DynamoDbState {
   }
 
   /**
-   * Fetches the events that the table's DynamoDB stream has reported, but that are still not marked as published after a while. The purpose is to find invalid items that lack the attribute {@code pending} or {@code created_at}. Such an item appears in the stream, but not in the {@link PendingIndex}, so no
-   * poll reads it.
+   * Fetches the events that the table's DynamoDB stream has reported, but that are still not marked
+   * as published after a while. The purpose is to find invalid items that lack the attribute {@code
+   * pending} or {@code created_at}. Such an item appears in the stream, but not in the {@link
+   * PendingIndex}, so no poll reads it.
    */
   @Override
   public List<Item> suspects(Set<Integer> buckets) {
@@ -103,7 +105,9 @@ final class DynamoDbEvents extends DynamoDbState {
   }
 
   /**
-   * Checks that the relay has the privilege to mark events as published. It sends an update whose condition no item meets, so nothing changes. A missing privilege is still reported, because DynamoDB checks the privilege before the condition.
+   * Checks that the relay has the privilege to mark events as published. It sends an update whose
+   * condition no item meets, so nothing changes. A missing privilege is still reported, because
+   * DynamoDB checks the privilege before the condition.
    */
   @Override
   public void rehearse() {
@@ -165,7 +169,8 @@ final class DynamoDbEvents extends DynamoDbState {
   }
 
   /**
-   * Marks events as published, in order within each aggregate, so that after a partial failure no unpublished event precedes an event of its aggregate that is marked as published.
+   * Marks events as published, in order within each aggregate, so that after a partial failure no
+   * unpublished event precedes an event of its aggregate that is marked as published.
    */
   @Override
   public void mark(List<Item> items, Instant now, Instant expiresAt, boolean isDiscarded) {
@@ -190,7 +195,8 @@ final class DynamoDbEvents extends DynamoDbState {
 
   @Override
   public int replay(List<Item> items, String replayHeaders) {
-    // The condition skips events that already have this replay's headers, so that one replay includes each event only once.
+    // The condition skips events that already have this replay's headers, so that one replay
+    // includes each event only once.
     return update(
         items,
         "SET #pending = :bucket, #replay = :replay REMOVE #published_at, #expires_at",

@@ -63,7 +63,9 @@ public final class DynamoDbProvider extends DocumentProvider {
   }
 
   /**
-   * Describes a failure. If credentials are missing, the AWS SDK's message lists all its credential providers, and states only near its end why the provider for AWS profiles has failed. This method extracts that reason.
+   * Describes a failure. If credentials are missing, the AWS SDK's message lists all its credential
+   * providers, and states only near its end why the provider for AWS profiles has failed. This
+   * method extracts that reason.
    */
   @Override
   protected Hinted describe(RuntimeException failure) {

@@ -52,7 +52,9 @@ abstract class DynamoDbState extends Tables implements EventCollection {
   }
 
   /**
-   * Reads the shared state. If the table has no item for the state, this method returns the initial state, and the first {@link #swap} creates the item. A table that was created with another tool therefore works without that item.
+   * Reads the shared state. If the table has no item for the state, this method returns the initial
+   * state, and the first {@link #swap} creates the item. A table that was created with another tool
+   * therefore works without that item.
    */
   @Override
   public Optional<Versioned> state() {

@@ -13,7 +13,8 @@ import software.amazon.awssdk.services.dynamodb.streams.DynamoDbStreamsClient;
  * A store in DynamoDB, which consists of the tables whose names begin with {@code prefix}. Closing
  * the store closes {@code client}.
  *
- * @param streams creates a client for DynamoDB Streams. The code that obtains such a client must close it
+ * @param streams creates a client for DynamoDB Streams. The code that obtains such a client must
+ *     close it
  */
 public record DynamoDbStore(
     DynamoDbClient client, Supplier<DynamoDbStreamsClient> streams, String prefix)

@@ -8,7 +8,9 @@ import java.util.concurrent.TimeUnit;
 import org.outboxconnect.document.internal.Item;
 
 /**
- * Tracks the new events that the table's DynamoDB stream has reported, and that this relay has not marked as published. An event that stays here for long may be missing from the {@link PendingIndex}, which polls read. Thread-safe.
+ * Tracks the new events that the table's DynamoDB stream has reported, and that this relay has not
+ * marked as published. An event that stays here for long may be missing from the {@link
+ * PendingIndex}, which polls read. Thread-safe.
  */
 final class Insertions {
   private static final int MAX_KEYS = 10_000;
@@ -18,7 +20,10 @@ final class Insertions {
 
   private final Map<String, Insertion> unseen = new ConcurrentHashMap<>();
 
-  /** Records an inserted event. The stream also reports counter items, which hold an aggregate's highest sequence number. This method ignores them. */
+  /**
+   * Records an inserted event. The stream also reports counter items, which hold an aggregate's
+   * highest sequence number. This method ignores them.
+   */
   void add(Item key) {
     if (unseen.size() < MAX_KEYS && !key.key().startsWith(Attributes.COUNTER + " ")) {
       unseen.put(key.key(), new Insertion(key.homeBucket(), System.nanoTime()));

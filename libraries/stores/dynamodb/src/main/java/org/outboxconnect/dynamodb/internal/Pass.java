@@ -25,9 +25,13 @@ import software.amazon.awssdk.services.dynamodb.model.TransactGetItem;
 import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
 
 /**
- * Lists the unpublished events of each aggregate that appears in the {@link PendingIndex}. One run through that index is called a <i>pass</i>.
+ * Lists the unpublished events of each aggregate that appears in the {@link PendingIndex}. One run
+ * through that index is called a <i>pass</i>.
  *
- * <p>The index lags behind the table, by a different time for each item. It can thus show an event before it shows the previous event of the same aggregate. To keep the order, this class reads each aggregate's events from the table itself, with consistent reads. It starts at the newest event that the index shows, and reads backwards to the last event that Kafka has acknowledged.
+ * <p>The index lags behind the table, by a different time for each item. It can thus show an event
+ * before it shows the previous event of the same aggregate. To keep the order, this class reads
+ * each aggregate's events from the table itself, with consistent reads. It starts at the newest
+ * event that the index shows, and reads backwards to the last event that Kafka has acknowledged.
  */
 final class Pass implements Cursor {
 
@@ -134,7 +138,8 @@ final class Pass implements Cursor {
   }
 
   /**
-   * Reads one event in a transaction. The read is retried, because DynamoDB cancels it if a writer's transaction on that item is still being applied.
+   * Reads one event in a transaction. The read is retried, because DynamoDB cancels it if a
+   * writer's transaction on that item is still being applied.
    */
   private Optional<Item> transactionalRead(String aggregate, long sequence) {
     TransactGetItem read =

@@ -25,9 +25,13 @@ import software.amazon.awssdk.services.dynamodb.model.ScanResponse;
 import software.amazon.awssdk.services.dynamodb.paginators.QueryIterable;
 
 /**
- * Reads the DynamoDB index of unpublished events, which is partitioned by bucket. The index is sparse, which means that published events are not in it. An event that has to wait can be <i>held</i>, which
- * moves it to a separate partition of the index. While no event is held, this class scans the
- * index, because one scan costs less than a query for each bucket. While events are held, a scan would read them too, so this class uses queries instead. It normally queries only the buckets for which the DynamoDB stream has reported new events. Every few seconds, it queries all buckets.
+ * Reads the DynamoDB index of unpublished events, which is partitioned by bucket. The index is
+ * sparse, which means that published events are not in it. An event that has to wait can be
+ * <i>held</i>, which moves it to a separate partition of the index. While no event is held, this
+ * class scans the index, because one scan costs less than a query for each bucket. While events are
+ * held, a scan would read them too, so this class uses queries instead. It normally queries only
+ * the buckets for which the DynamoDB stream has reported new events. Every few seconds, it queries
+ * all buckets.
  */
 final class PendingIndex {
 
@@ -67,7 +71,10 @@ final class PendingIndex {
     changed.put(bucket, nanoTime.getAsLong());
   }
 
-  /** Sets whether the relay is following the table's DynamoDB stream, and so learns of every new event. Thread-safe. */
+  /**
+   * Sets whether the relay is following the table's DynamoDB stream, and so learns of every new
+   * event. Thread-safe.
+   */
   void setFollowing(boolean follows) {
     isFollowing = follows;
   }
@@ -114,7 +121,8 @@ final class PendingIndex {
   }
 
   /**
-   * Queries the index for each bucket. Each page that the cursor returns combines the next page of results from every bucket's query.
+   * Queries the index for each bucket. Each page that the cursor returns combines the next page of
+   * results from every bucket's query.
    */
   private Cursor query(List<Integer> buckets) {
     int limit = Math.max(PAGE / 10, PAGE / Math.max(1, buckets.size()));
@@ -144,7 +152,9 @@ final class PendingIndex {
   }
 
   /**
-   * Finds the oldest matching event that is not a replay. Each bucket has two partitions in the index, which the code calls <i>lanes</i>: one for its held events, and one for its other events. Each lane is sorted by age, so only the first match of each lane has to be compared.
+   * Finds the oldest matching event that is not a replay. Each bucket has two partitions in the
+   * index, which the code calls <i>lanes</i>: one for its held events, and one for its other
+   * events. Each lane is sorted by age, so only the first match of each lane has to be compared.
    */
   Optional<Item> oldest(Predicate<Item> matches) {
     List<AttributeValue> lanes =

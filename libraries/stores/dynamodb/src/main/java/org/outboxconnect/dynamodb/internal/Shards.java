@@ -21,8 +21,9 @@ import software.amazon.awssdk.services.dynamodb.model.StreamDescription;
 import software.amazon.awssdk.services.dynamodb.streams.DynamoDbStreamsClient;
 
 /**
- * Reads all open shards of a DynamoDB stream, and their children after a split. These shards are DynamoDB's partitions of the stream, and are unrelated to the shards of a CDC relay. The stream only
- * serves to signal the relay that there are new events, so the order of its records does not
+ * Reads all open shards of a DynamoDB stream, and their children after a split. These shards are
+ * DynamoDB's partitions of the stream, and are unrelated to the shards of a CDC relay. The stream
+ * only serves to signal the relay that there are new events, so the order of its records does not
  * matter.
  */
 final class Shards {
@@ -31,7 +32,9 @@ final class Shards {
   private static final long MAX_PAUSE_MILLIS = 1_000;
 
   /**
-   * How many more times the relay is signalled after new events have arrived. The index of unpublished events lags behind the table, so the first read may not find them. The further signals make the relay read again once the index has caught up.
+   * How many more times the relay is signalled after new events have arrived. The index of
+   * unpublished events lags behind the table, so the first read may not find them. The further
+   * signals make the relay read again once the index has caught up.
    */
   private static final int REPEATED_SIGNALS = 2;
 
@@ -53,7 +56,9 @@ final class Shards {
   private int rounds;
 
   /**
-   * Creates a reader that passes the bucket of each new event to {@code onInsert}. When the reader finds a new shard, it passes all buckets, because it may have missed some of that shard's records.
+   * Creates a reader that passes the bucket of each new event to {@code onInsert}. When the reader
+   * finds a new shard, it passes all buckets, because it may have missed some of that shard's
+   * records.
    */
   Shards(DynamoDbStreamsClient client, String stream, IntConsumer onInsert, Insertions insertions) {
     this.insertions = insertions;
@@ -70,7 +75,9 @@ final class Shards {
       if (quiet <= REPEATED_SIGNALS) {
         signal.run();
       }
-      // Use the longest pause while waiting for the child of an ended shard. During that wait, every poll lists the shards with DescribeStream, and DynamoDB allows only ten such calls a second.
+      // Use the longest pause while waiting for the child of an ended shard. During that wait,
+      // every poll lists the shards with DescribeStream, and DynamoDB allows only ten such calls a
+      // second.
       TimeUnit.MILLISECONDS.sleep(
           childless.isEmpty()
               ? Math.min(MAX_PAUSE_MILLIS, MIN_PAUSE_MILLIS << quiet)

@@ -74,7 +74,9 @@ class Tables implements Definition {
   }
 
   /**
-   * The definitions of an outbox's tables. The state has a table of its own, because the relays update it frequently to renew their claim to their buckets. In the events table, those updates would appear in the table's DynamoDB stream.
+   * The definitions of an outbox's tables. The state has a table of its own, because the relays
+   * update it frequently to renew their claim to their buckets. In the events table, those updates
+   * would appear in the table's DynamoDB stream.
    */
   static List<CreateTableRequest> outbox(String name) {
     GlobalSecondaryIndex pending =
@@ -218,7 +220,9 @@ class Tables implements Definition {
           "Table [%s] has another key, or lacks its index".formatted(name),
           "choose another prefix in the URL, or compare it with outboxctl install --print-sql");
     }
-    // Check that the table belongs to Outbox Connect. For the events table, the index that was checked above proves that. The state table and the inbox have no index, and many tables of an application have the same key schema. So for these two, check a sample of the items.
+    // Check that the table belongs to Outbox Connect. For the events table, the index that was
+    // checked above proves that. The state table and the inbox have no index, and many tables of an
+    // application have the same key schema. So for these two, check a sample of the items.
     boolean isReadable =
         table.tableStatus() != TableStatus.CREATING && table.tableStatus() != TableStatus.DELETING;
     if (!wanted.hasGlobalSecondaryIndexes()

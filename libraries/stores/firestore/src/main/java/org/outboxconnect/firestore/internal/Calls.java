@@ -12,18 +12,23 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.outboxconnect.document.internal.Failure;
 
-/** Helpers for calling Firestore's SDK, such as waiting for the results of its asynchronous calls. */
+/**
+ * Helpers for calling Firestore's SDK, such as waiting for the results of its asynchronous calls.
+ */
 public final class Calls {
 
   /**
-   * The maximum number of changes per commit. Firestore allows 500 writes per commit. One of them is reserved for a conditional write to the document that holds the relays' shared state. That write makes the commit fail if the state has changed.
+   * The maximum number of changes per commit. Firestore allows 500 writes per commit. One of them
+   * is reserved for a conditional write to the document that holds the relays' shared state. That
+   * write makes the commit fail if the state has changed.
    */
   private static final int MAX_WRITES = 499;
 
   private Calls() {}
 
   /**
-   * Waits for a call's result. On failure, this method throws the SDK's own exception without wrapping it, because the SDK inspects that exception to decide whether to retry a transaction.
+   * Waits for a call's result. On failure, this method throws the SDK's own exception without
+   * wrapping it, because the SDK inspects that exception to decide whether to retry a transaction.
    */
   public static <T> T await(Future<T> call) {
     return await(call, Duration.ofDays(1));
@@ -48,8 +53,9 @@ public final class Calls {
   }
 
   /**
-   * Splits a list of changes into parts, and commits the parts in order. A commit may touch at most 10 MiB of documents, and only Firestore knows the documents' sizes. So if Firestore rejects a part, this method tries again with parts of half the
-   * size.
+   * Splits a list of changes into parts, and commits the parts in order. A commit may touch at most
+   * 10 MiB of documents, and only Firestore knows the documents' sizes. So if Firestore rejects a
+   * part, this method tries again with parts of half the size.
    */
   public static <T> void inParts(List<T> all, Consumer<List<T>> commit) {
     int size = MAX_WRITES;

@@ -8,10 +8,11 @@ import org.outboxconnect.contract.internal.Hex;
 import org.outboxconnect.document.internal.StoredForm;
 
 /**
- * Builds the <i>keys</i> of events, which are the IDs of their Firestore documents. A key is the event ID with a hash in front. Event IDs rise with time, so without the hash all writes would go to one of Firestore's key ranges. Relays of
- * earlier releases cannot publish a document whose key has a hash. Writers therefore add the hash only if the
- * outbox has a <i>switch</i> document (see {@link #switchOf}). Only a new installation gets that
- * document automatically.
+ * Builds the <i>keys</i> of events, which are the IDs of their Firestore documents. A key is the
+ * event ID with a hash in front. Event IDs rise with time, so without the hash all writes would go
+ * to one of Firestore's key ranges. Relays of earlier releases cannot publish a document whose key
+ * has a hash. Writers therefore add the hash only if the outbox has a <i>switch</i> document (see
+ * {@link #switchOf}). Only a new installation gets that document automatically.
  */
 public final class EventKeys {
   /**
@@ -27,7 +28,8 @@ public final class EventKeys {
 
   /**
    * The document that switches an outbox's writers to hashed keys. It is stored in the collection
-   * of the aggregates' sequence counters. The counters' IDs are hashes, so they cannot collide with this document's ID.
+   * of the aggregates' sequence counters. The counters' IDs are hashes, so they cannot collide with
+   * this document's ID.
    */
   public static DocumentReference switchOf(Firestore firestore, String outbox) {
     return firestore.collection(outbox + StoredForm.COUNTERS_SUFFIX).document("spread-keys");

@@ -14,7 +14,9 @@ import org.outboxconnect.document.internal.StoredForm;
 
 /**
  * The collections of an outbox or inbox. One document, the <i>marker</i>, shows that they are
- * installed. This class does not create the indexes and the time-to-live (TTL) policy, because they are managed through a separate API of Firestore. {@link #script} returns the commands that create them.
+ * installed. This class does not create the indexes and the time-to-live (TTL) policy, because they
+ * are managed through a separate API of Firestore. {@link #script} returns the commands that create
+ * them.
  */
 public class FirestoreCollections implements Definition {
 
@@ -57,7 +59,10 @@ public class FirestoreCollections implements Definition {
     return firestore.collection(name + StoredForm.STATE_SUFFIX).document(StoredForm.STATE_KEY);
   }
 
-  /** The document that marks the inbox as installed. It is in the same collection as the consumers' inbox entries, but no entry can have the same ID. */
+  /**
+   * The document that marks the inbox as installed. It is in the same collection as the consumers'
+   * inbox entries, but no entry can have the same ID.
+   */
   public static DocumentReference markerOfInbox(Firestore firestore) {
     return firestore.collection(StoredForm.INBOX).document("outbox-connect");
   }
@@ -74,9 +79,9 @@ public class FirestoreCollections implements Definition {
   @Override
   public void requireOurs() {
     boolean isInstalled = exists();
-    // Check that a sample of each collection's documents belongs to Outbox Connect. Requiring empty collections would not work, because a writer may have stored events before the installation.
-    for (String name :
-        names) {
+    // Check that a sample of each collection's documents belongs to Outbox Connect. Requiring empty
+    // collections would not work, because a writer may have stored events before the installation.
+    for (String name : names) {
       if (!store
           .await(store.firestore().collection(name).limit(SAMPLE).get())
           .getDocuments()

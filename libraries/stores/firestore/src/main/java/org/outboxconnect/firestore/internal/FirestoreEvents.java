@@ -40,9 +40,14 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
 
 /**
  * An outbox in Firestore. The cursor of {@link #pending} reads each group of buckets at one point
- * in time, in the order of the sequence numbers. The buckets are read in groups because one query can name only a limited number of them.
+ * in time, in the order of the sequence numbers. The buckets are read in groups because one query
+ * can name only a limited number of them.
  *
- * <p>An event that has to wait can be <i>held</i>, which makes normal polls skip it. The field {@code pending} holds an event's bucket, or its bucket plus 64 if the event is held. These two values are called the bucket's <i>lanes</i>. Marking held events with a separate field would not work, because a poll would have to select the documents without that field, and Firestore has no such query.
+ * <p>An event that has to wait can be <i>held</i>, which makes normal polls skip it. The field
+ * {@code pending} holds an event's bucket, or its bucket plus 64 if the event is held. These two
+ * values are called the bucket's <i>lanes</i>. Marking held events with a separate field would not
+ * work, because a poll would have to select the documents without that field, and Firestore has no
+ * such query.
  */
 final class FirestoreEvents extends FirestoreState {
 
@@ -102,7 +107,11 @@ final class FirestoreEvents extends FirestoreState {
   }
 
   /**
-   * Looks for events that polls miss, because their {@code pending} is not a bucket or because they have no sequence number. It uses the same index as {@link #watch}, because that index contains both kinds of event. One query reads the values of {@code pending} below the held lanes, and another reads those above, so the result can also contain valid events. A value that is not a number sorts before or after all numbers, so these two queries find it too.
+   * Looks for events that polls miss, because their {@code pending} is not a bucket or because they
+   * have no sequence number. It uses the same index as {@link #watch}, because that index contains
+   * both kinds of event. One query reads the values of {@code pending} below the held lanes, and
+   * another reads those above, so the result can also contain valid events. A value that is not a
+   * number sorts before or after all numbers, so these two queries find it too.
    */
   @Override
   public List<Item> suspects(Set<Integer> buckets) {
@@ -278,7 +287,9 @@ final class FirestoreEvents extends FirestoreState {
   }
 
   /**
-   * Signals new events through snapshot listeners. There is one listener for each group of buckets. It listens only to the group's newest pending event, because a listener keeps its whole result in memory.
+   * Signals new events through snapshot listeners. There is one listener for each group of buckets.
+   * It listens only to the group's newest pending event, because a listener keeps its whole result
+   * in memory.
    */
   @Override
   public void watch(Runnable signal) throws InterruptedException {

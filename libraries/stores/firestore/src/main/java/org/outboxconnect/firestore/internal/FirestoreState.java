@@ -94,7 +94,9 @@ abstract class FirestoreState extends FirestoreCollections implements EventColle
   }
 
   /**
-   * Commits the batch together with a change of the shared state, provided that the stored state still has the given {@code version}. If it has another version, this method commits nothing and returns false. It uses a precondition instead of a transaction, because a relay that froze
+   * Commits the batch together with a change of the shared state, provided that the stored state
+   * still has the given {@code version}. If it has another version, this method commits nothing and
+   * returns false. It uses a precondition instead of a transaction, because a relay that froze
    * during a transaction would keep the state's document locked.
    */
   final boolean commitIfState(WriteBatch batch, long version, Map<String, Object> change) {

@@ -21,7 +21,8 @@ import org.outboxconnect.document.internal.Item;
 import org.outboxconnect.document.internal.StoredForm;
 
 /**
- * Converts MongoDB documents into items. An {@link Item} represents a stored event in a form that all document stores share. This class reads the raw BSON values, because a codec could fail on an
+ * Converts MongoDB documents into items. An {@link Item} represents a stored event in a form that
+ * all document stores share. This class reads the raw BSON values, because a codec could fail on an
  * unexpected value or change it.
  */
 final class Documents {
@@ -56,7 +57,9 @@ final class Documents {
   }
 
   /**
-   * Converts a document into an item. The item's key is the document's {@code _id}, if that is a string that does not begin with an opening brace. Any other {@code _id} is encoded as extended JSON, which {@link #withKeys} recognizes by that brace.
+   * Converts a document into an item. The item's key is the document's {@code _id}, if that is a
+   * string that does not begin with an opening brace. Any other {@code _id} is encoded as extended
+   * JSON, which {@link #withKeys} recognizes by that brace.
    */
   static Item item(BsonDocument document) {
     BsonValue id = document.get("_id");

@@ -44,7 +44,11 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 
 /**
- * Reads and updates the events of an outbox in MongoDB. Each event has a sequence number, which orders it within its aggregate. A <i>pass</i> is one run through the cursor of {@link #pending}. Each pass reads one majority-committed snapshot in the order of the sequence numbers. A <i>held</i> event has to wait, for example behind a parked event. A relay sets a flag on such an event, so that normal polls skip it.
+ * Reads and updates the events of an outbox in MongoDB. Each event has a sequence number, which
+ * orders it within its aggregate. A <i>pass</i> is one run through the cursor of {@link #pending}.
+ * Each pass reads one majority-committed snapshot in the order of the sequence numbers. A
+ * <i>held</i> event has to wait, for example behind a parked event. A relay sets a flag on such an
+ * event, so that normal polls skip it.
  */
 public final class MongoEvents extends MongoState {
 
@@ -53,7 +57,8 @@ public final class MongoEvents extends MongoState {
 
   /**
    * The minimum number of events for which {@link #mark} uses transactions, which are faster for a
-   * backlog. A smaller batch is marked as published without a transaction, because a transaction has a drawback: if the relay freezes, the open transaction keeps its locks for a minute.
+   * backlog. A smaller batch is marked as published without a transaction, because a transaction
+   * has a drawback: if the relay freezes, the open transaction keeps its locks for a minute.
    */
   private static final int BACKLOG = 500;
 
@@ -64,7 +69,9 @@ public final class MongoEvents extends MongoState {
           Projections.computed(StoredForm.MEASURED_SIZE, SIZE));
 
   /**
-   * A projection that returns the fields of {@link #SUMMARY}, and also the payload and headers of each small event that is not held. The relay then needs no second query for those events. A small event has at most 2 KiB, so one page of the cursor has at most 4 MiB.
+   * A projection that returns the fields of {@link #SUMMARY}, and also the payload and headers of
+   * each small event that is not held. The relay then needs no second query for those events. A
+   * small event has at most 2 KiB, so one page of the cursor has at most 4 MiB.
    */
   private static final Bson WITH_SHORT_CONTENT =
       Projections.fields(SUMMARY, ifShort(StoredForm.PAYLOAD), ifShort(StoredForm.HEADERS));
@@ -83,7 +90,9 @@ public final class MongoEvents extends MongoState {
   }
 
   /**
-   * Lists the unpublished events of these buckets. Skipping the held events needs the indexes {@code POLL} and {@code HELD}. Until {@code outboxctl install} has added those indexes, every pass includes the held events, even if {@code includesHeld} is false.
+   * Lists the unpublished events of these buckets. Skipping the held events needs the indexes
+   * {@code POLL} and {@code HELD}. Until {@code outboxctl install} has added those indexes, every
+   * pass includes the held events, even if {@code includesHeld} is false.
    */
   @Override
   public Cursor pending(Set<Integer> buckets, boolean includesHeld, Predicate<Item> wanted) {
@@ -93,7 +102,9 @@ public final class MongoEvents extends MongoState {
         if (!includesHeld) {
           return inOrder(and(IS_NOT_HELD, inBuckets), POLL, WITH_SHORT_CONTENT);
         }
-        // Clear the held flag of published events. Relays of earlier releases leave the flag set when they publish an event. If an operator then replayed that event, to publish it again, the flag would hide the event from polls.
+        // Clear the held flag of published events. Relays of earlier releases leave the flag set
+        // when they publish an event. If an operator then replayed that event, to publish it again,
+        // the flag would hide the event from polls.
         events.updateMany(
             and(IS_HELD, eq(StoredForm.PENDING, null)),
             Updates.unset(StoredForm.HELD),
@@ -138,7 +149,9 @@ public final class MongoEvents extends MongoState {
   }
 
   /**
-   * Finds the events that match the filter, oldest first. It omits replays, which are events that an operator has asked to publish again. The query has no index hint, so that it also works before {@code outboxctl install} has added the index {@link #AGE}.
+   * Finds the events that match the filter, oldest first. It omits replays, which are events that
+   * an operator has asked to publish again. The query has no index hint, so that it also works
+   * before {@code outboxctl install} has added the index {@link #AGE}.
    */
   private FindIterable<BsonDocument> byAge(Bson filter) {
     return events
@@ -239,7 +252,8 @@ public final class MongoEvents extends MongoState {
       events.updateMany(withKeys(items.stream().map(Item::key)), update);
       return;
     }
-    // Mark the events as published in parallel transactions, because marking takes the server longer than all of the relay's other work. A
+    // Mark the events as published in parallel transactions, because marking takes the server
+    // longer than all of the relay's other work. A
     // transaction writes one oplog entry instead of one for each event, and two transactions can
     // use two of the server's cores.
     Parallel.map(
@@ -282,7 +296,9 @@ public final class MongoEvents extends MongoState {
   }
 
   /**
-   * Follows the collection's change stream, and runs {@code signal} for each new event to wake the relay. This method also runs {@code signal} as soon as the stream is open, which makes the relay read any events that were written earlier. The stream therefore needs no resume token.
+   * Follows the collection's change stream, and runs {@code signal} for each new event to wake the
+   * relay. This method also runs {@code signal} as soon as the stream is open, which makes the
+   * relay read any events that were written earlier. The stream therefore needs no resume token.
    */
   @Override
   public void watch(Runnable signal) throws InterruptedException {

@@ -11,7 +11,10 @@ import org.bson.conversions.Bson;
 import org.outboxconnect.document.internal.Definition;
 import org.outboxconnect.document.internal.StoredForm;
 
-/** Creates, checks and drops the collection {@code inbox}. The inbox counts as installed if the collection has our TTL index. */
+/**
+ * Creates, checks and drops the collection {@code inbox}. The inbox counts as installed if the
+ * collection has our TTL index.
+ */
 public record MongoInboxCollection(MongoDatabase database) implements Definition {
 
   private static final String INDEX = "outbox_connect_expiry";

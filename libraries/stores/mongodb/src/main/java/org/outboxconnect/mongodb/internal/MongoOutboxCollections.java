@@ -27,7 +27,8 @@ import org.outboxconnect.storeadmin.Finding;
 class MongoOutboxCollections implements Definition {
 
   /**
-   * Describes a partial index of the collection of events. Query hints identify the index by its keys instead of its name, so the hints also work if the index was created under another name.
+   * Describes a partial index of the collection of events. Query hints identify the index by its
+   * keys instead of its name, so the hints also work if the index was created under another name.
    */
   record Index(String name, Bson keys, Bson filter) {}
 
@@ -86,7 +87,10 @@ class MongoOutboxCollections implements Definition {
     this.state = database.getCollection(name + StoredForm.STATE_SUFFIX);
   }
 
-  /** Reads the document that holds the state that the relays share, such as which relay owns which bucket. Returns empty if the outbox is not installed. */
+  /**
+   * Reads the document that holds the state that the relays share, such as which relay owns which
+   * bucket. Returns empty if the outbox is not installed.
+   */
   public Optional<EventCollection.Versioned> state() {
     return Optional.ofNullable(state.find(Filters.eq(StoredForm.STATE_KEY)).first())
         .filter(found -> found.get(VERSION) instanceof Number && found.get(TEXT) instanceof String)

@@ -37,7 +37,10 @@ import org.outboxconnect.storeadmin.StoreUrl;
 /** Provides the store for URLs that begin with {@code mongodb://} or {@code mongodb+srv://}. */
 public final class MongoProvider extends DocumentProvider {
 
-  /** MongoDB's error codes for a query hint that names a missing index (2), and for a missing collection (26). */
+  /**
+   * MongoDB's error codes for a query hint that names a missing index (2), and for a missing
+   * collection (26).
+   */
   private static final Set<Integer> MISSING = Set.of(2, 26);
 
   private static final int NO_REPLICA_SET = 123;
@@ -88,8 +91,10 @@ public final class MongoProvider extends DocumentProvider {
   }
 
   /**
-   * Inserts the user name and password into the URL, and parses the result. For a {@code mongodb+srv} URL, the driver looks up further
-   * options in DNS while it parses. The driver's error message can quote the URL, so this method omits that message from its own exception if the message may contain a secret.
+   * Inserts the user name and password into the URL, and parses the result. For a {@code
+   * mongodb+srv} URL, the driver looks up further options in DNS while it parses. The driver's
+   * error message can quote the URL, so this method omits that message from its own exception if
+   * the message may contain a secret.
    */
   private static ConnectionString parse(StoreUrl url, @Nullable DnsClient dns) {
     String login =

@@ -20,12 +20,15 @@ import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.document.internal.StoredForm;
 
 /**
- * Reads and writes the state collection of an outbox. That collection holds an entry for each parked event. It also holds the relays' leases, which record which relay owns which buckets.
+ * Reads and writes the state collection of an outbox. That collection holds an entry for each
+ * parked event. It also holds the relays' leases, which record which relay owns which buckets.
  */
 abstract class MongoState extends MongoOutboxCollections implements EventCollection {
 
   /**
-   * The longest accepted time between the primary's last write and the last write that a majority of the replica set has stored. An idle primary writes only every ten seconds, so even a healthy replica set can briefly show a lag of that length.
+   * The longest accepted time between the primary's last write and the last write that a majority
+   * of the replica set has stored. An idle primary writes only every ten seconds, so even a healthy
+   * replica set can briefly show a lag of that length.
    */
   private static final Duration MAX_MAJORITY_LAG = Duration.ofSeconds(25);
 
@@ -75,7 +78,9 @@ abstract class MongoState extends MongoOutboxCollections implements EventCollect
   }
 
   /**
-   * Fails if writes no longer reach a majority of the replica set. The relay's reads return only the events that a majority has stored, so without this check the outbox would merely look empty.
+   * Fails if writes no longer reach a majority of the replica set. The relay's reads return only
+   * the events that a majority has stored, so without this check the outbox would merely look
+   * empty.
    */
   @Override
   public void requireDurable() {

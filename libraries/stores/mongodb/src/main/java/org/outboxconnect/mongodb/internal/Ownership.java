@@ -22,7 +22,9 @@ record Ownership(MongoDatabase database, String name, Bson ours) {
   private static final List<String> OTHER_FIELDS = List.of("_id", StoredForm.EXPIRES_AT);
 
   /**
-   * Checks that an outbox or inbox can be installed in the collection. The collection must be unused, or contain only documents that match {@code ours}. Such documents are accepted because a service can write them before the installation.
+   * Checks that an outbox or inbox can be installed in the collection. The collection must be
+   * unused, or contain only documents that match {@code ours}. Such documents are accepted because
+   * a service can write them before the installation.
    */
   void requireAvailable() {
     if (ifAllowed(this::isView)
@@ -33,7 +35,9 @@ record Ownership(MongoDatabase database, String name, Bson ours) {
   }
 
   /**
-   * Checks that the collection of an existing installation has not been replaced by an application's collection. Unlike {@link #requireAvailable}, this check accepts invalid documents beside ours, and indexes that the user has added.
+   * Checks that the collection of an existing installation has not been replaced by an
+   * application's collection. Unlike {@link #requireAvailable}, this check accepts invalid
+   * documents beside ours, and indexes that the user has added.
    */
   void requireNotReplaced() {
     if (ifAllowed(this::isView) || ifAllowed(() -> has(Filters.empty()) && !has(ours))) {

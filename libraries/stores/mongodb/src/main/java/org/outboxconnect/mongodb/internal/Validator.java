@@ -7,11 +7,16 @@ import org.bson.Document;
 import org.outboxconnect.document.internal.StoredForm;
 
 /**
- * Installs the MongoDB schema validator of an outbox's collection of events. If a writer inserts an invalid event, which a relay would be unable to deliver, the validator makes the writer's transaction fail. The {@code validationLevel} is {@code moderate}, so a relay can still update an invalid event that was stored
- * before the validator existed.
+ * Installs the MongoDB schema validator of an outbox's collection of events. If a writer inserts an
+ * invalid event, which a relay would be unable to deliver, the validator makes the writer's
+ * transaction fail. The {@code validationLevel} is {@code moderate}, so a relay can still update an
+ * invalid event that was stored before the validator existed.
  */
 record Validator(MongoDatabase database, String collection) {
-  /** The error code for creating a collection that already exists. This error occurs if another process has just created the collection. */
+  /**
+   * The error code for creating a collection that already exists. This error occurs if another
+   * process has just created the collection.
+   */
   private static final int NAMESPACE_EXISTS = 48;
 
   static final String TITLE = "Outbox Connect event";
@@ -43,7 +48,10 @@ record Validator(MongoDatabase database, String collection) {
   }
 
   /**
-   * Adds the validator if it is missing and the user has the privilege. An application's database user is usually allowed to create a collection, but seldom to modify an existing collection. If the privilege is missing, this method adds nothing, and {@code outboxctl doctor} reports the missing validator.
+   * Adds the validator if it is missing and the user has the privilege. An application's database
+   * user is usually allowed to create a collection, but seldom to modify an existing collection. If
+   * the privilege is missing, this method adds nothing, and {@code outboxctl doctor} reports the
+   * missing validator.
    */
   void install() {
     if (!isMissing()) {

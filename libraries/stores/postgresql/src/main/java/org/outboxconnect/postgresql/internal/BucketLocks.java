@@ -12,14 +12,19 @@ import org.outboxconnect.relay.store.StoreSession.Share;
 
 /**
  * The advisory locks of a polling relay's database session. The session holds an exclusive lock for
- * each bucket that it owns. Embedded relays that divide the buckets among themselves also take a shared lock on a common key. They count the holders of that lock to learn how many relays there are. A second shared lock shows the other relays this relay's <i>destination</i>, which is a digest of the topics and the Kafka cluster to which the relay sends. The digest is part of that lock's key.
+ * each bucket that it owns. Embedded relays that divide the buckets among themselves also take a
+ * shared lock on a common key. They count the holders of that lock to learn how many relays there
+ * are. A second shared lock shows the other relays this relay's <i>destination</i>, which is a
+ * digest of the topics and the Kafka cluster to which the relay sends. The digest is part of that
+ * lock's key.
  */
 final class BucketLocks {
 
   /**
-   * The query that calls an advisory lock function for each given bucket, and returns the buckets for which the call succeeded. The lock keys are the same as in earlier releases of
-   * the connector, so that relays of different releases exclude each other. The keys are 64-bit
-   * hashes, so an application will not use one of them by chance.
+   * The query that calls an advisory lock function for each given bucket, and returns the buckets
+   * for which the call succeeded. The lock keys are the same as in earlier releases of the
+   * connector, so that relays of different releases exclude each other. The keys are 64-bit hashes,
+   * so an application will not use one of them by chance.
    */
   private static final String BUCKETS =
       "SELECT bucket FROM unnest(?::integer[]) AS bucket WHERE %s(hashtextextended(?, bucket))";
@@ -85,7 +90,10 @@ final class BucketLocks {
   }
 
   /**
-   * Returns the destinations that other sessions have declared, each with the name of a relay that declared it. This method fails if the current backend lacks the lock that {@link #declare} took, which shows that a transaction pooler has switched the server session. {@link #share} makes a similar check, but a relay that takes all buckets never calls {@code share}.
+   * Returns the destinations that other sessions have declared, each with the name of a relay that
+   * declared it. This method fails if the current backend lacks the lock that {@link #declare}
+   * took, which shows that a transaction pooler has switched the server session. {@link #share}
+   * makes a similar check, but a relay that takes all buckets never calls {@code share}.
    */
   Map<Integer, String> destinations() throws SQLException {
     record Lock(int destination, String instance, boolean isOwn) {}

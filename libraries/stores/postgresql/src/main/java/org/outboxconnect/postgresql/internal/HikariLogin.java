@@ -7,7 +7,9 @@ import java.util.function.Supplier;
 import javax.sql.DataSource;
 
 /**
- * Reads the <i>login</i> of a HikariCP pool, which is the URL, the credentials and the settings with which the pool connects. With that login, the relay can open its own connections instead of borrowing them from the pool.
+ * Reads the <i>login</i> of a HikariCP pool, which is the URL, the credentials and the settings
+ * with which the pool connects. With that login, the relay can open its own connections instead of
+ * borrowing them from the pool.
  */
 final class HikariLogin implements Supplier<UrlEndpoint.Login> {
 
@@ -20,7 +22,9 @@ final class HikariLogin implements Supplier<UrlEndpoint.Login> {
   }
 
   /**
-   * Returns a supplier of the pool's login. The result is empty if the data source is not a HikariCP pool for PostgreSQL. It is also empty if the pool gets its connections from another data source, or if neither the pool's settings nor its URL name a user.
+   * Returns a supplier of the pool's login. The result is empty if the data source is not a
+   * HikariCP pool for PostgreSQL. It is also empty if the pool gets its connections from another
+   * data source, or if neither the pool's settings nor its URL name a user.
    */
   static Optional<Supplier<UrlEndpoint.Login>> of(DataSource dataSource) {
     return poolOf(dataSource).map(pool -> new HikariLogin(dataSource, pool));

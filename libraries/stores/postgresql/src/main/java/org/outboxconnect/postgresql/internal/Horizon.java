@@ -14,12 +14,17 @@ import org.outboxconnect.contract.internal.Queries;
  * transactions commit, so a smaller one can become visible after a larger one.
  *
  * <p>A transaction that inserts holds a lock on the table from before it gets its position until
- * after its commit is visible. So this class reads the last assigned position, called the <i>candidate</i>, and then lists the transactions that hold such a lock. When all of those transactions have ended, no row up to the candidate is uncommitted, and the candidate becomes the tracked position. Transactions that only read, or that write only to other tables, do not delay this, however old they are.
+ * after its commit is visible. So this class reads the last assigned position, called the
+ * <i>candidate</i>, and then lists the transactions that hold such a lock. When all of those
+ * transactions have ended, no row up to the candidate is uncommitted, and the candidate becomes the
+ * tracked position. Transactions that only read, or that write only to other tables, do not delay
+ * this, however old they are.
  */
 final class Horizon {
 
   /**
-   * The prefix by which {@code pg_locks.virtualtransaction} identifies the locks of a transaction that is prepared for two-phase commit. No server process holds those locks.
+   * The prefix by which {@code pg_locks.virtualtransaction} identifies the locks of a transaction
+   * that is prepared for two-phase commit. No server process holds those locks.
    */
   private static final String PREPARED = "-1/";
 
@@ -47,7 +52,10 @@ final class Horizon {
     return position;
   }
 
-  /** Discards the tracked position and the candidate. Call it after the table's sequence has been reset. */
+  /**
+   * Discards the tracked position and the candidate. Call it after the table's sequence has been
+   * reset.
+   */
   void reset() {
     position = Long.MIN_VALUE;
     candidate = Long.MIN_VALUE;
@@ -63,14 +71,18 @@ final class Horizon {
       statement.getMoreResults();
       Set<String> now =
           new HashSet<>(Queries.map(statement.getResultSet(), row -> row.getString(1)));
-      // While a transaction is being prepared, its locks move from its process to no process, and get another virtualtransaction. The transaction would then seem to have ended, although it has not committed. The position therefore does not advance while any prepared transaction holds the lock on the table.
+      // While a transaction is being prepared, its locks move from its process to no process, and
+      // get another virtualtransaction. The transaction would then seem to have ended, although it
+      // has not committed. The position therefore does not advance while any prepared transaction
+      // holds the lock on the table.
       boolean prepared = now.stream().anyMatch(writer -> writer.startsWith(PREPARED));
       if (now.isEmpty()) {
         position = last;
       } else if (!prepared && Collections.disjoint(writers, now)) {
         position = candidate;
       } else {
-        // Keep the candidate, which becomes the position once the transactions in the set "writers" have ended.
+        // Keep the candidate, which becomes the position once the transactions in the set "writers"
+        // have ended.
         return;
       }
       candidate = last;

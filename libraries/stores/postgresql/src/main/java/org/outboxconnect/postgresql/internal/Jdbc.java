@@ -16,11 +16,17 @@ public final class Jdbc {
   private static final Logger LOG = LoggerFactory.getLogger(Jdbc.class);
 
   /**
-   * Matches the SQLSTATEs of errors that a retry does not fix. These are a refused login (28), a missing database (3D), a syntax error or missing privilege (42), an unsupported feature (0A), invalid data (22), corruption (XX), an exception that a trigger has raised (P0), a violated NOT NULL or CHECK constraint (23502, 23514), and a missing WAL file (58P01).
+   * Matches the SQLSTATEs of errors that a retry does not fix. These are a refused login (28), a
+   * missing database (3D), a syntax error or missing privilege (42), an unsupported feature (0A),
+   * invalid data (22), corruption (XX), an exception that a trigger has raised (P0), a violated NOT
+   * NULL or CHECK constraint (23502, 23514), and a missing WAL file (58P01).
    */
   private static final String PERMANENT_STATES = "(28|3D|42|0A|22|XX|P0).*|23502|23514|58P01";
 
-  /** The {@code lock_timeout} for a relay's periodic jobs. A job that does not get a lock in this time gives up until its next run. */
+  /**
+   * The {@code lock_timeout} for a relay's periodic jobs. A job that does not get a lock in this
+   * time gives up until its next run.
+   */
   public static final String PERIODIC_LOCK_TIMEOUT = "100ms";
 
   private Jdbc() {}
@@ -62,7 +68,10 @@ public final class Jdbc {
         .toList();
   }
 
-  /** Closes a connection. A failure is ignored, because it means that the connection is already gone, and there is nothing left to release. */
+  /**
+   * Closes a connection. A failure is ignored, because it means that the connection is already
+   * gone, and there is nothing left to release.
+   */
   public static void close(Connection connection) {
     try {
       connection.close();

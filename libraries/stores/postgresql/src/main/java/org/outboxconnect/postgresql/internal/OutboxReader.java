@@ -14,17 +14,22 @@ import org.outboxconnect.relay.store.EventRow;
 import org.outboxconnect.relay.store.StoreSession.Query;
 import org.outboxconnect.relay.store.StoreSettings;
 
-/** Reads the unpublished rows of an outbox table for the polling relay, in the order of their positions. A row's <i>position</i> is its number from the table's sequence. */
+/**
+ * Reads the unpublished rows of an outbox table for the polling relay, in the order of their
+ * positions. A row's <i>position</i> is its number from the table's sequence.
+ */
 final class OutboxReader {
 
   private static final String CREATED_AT =
       "to_char(created_at AT TIME ZONE 'UTC', 'YYYY-MM-DD\"T\"HH24:MI:SS.US\"Z\"')";
 
   /**
-   * The query that reads a batch of rows. It converts each payload to text once and adds up the sizes of the rows, so that the batch ends when it reaches its size limit. The query also returns the current end of the WAL,
-   * for {@link #walEnd()}. The condition on the CTE {@code wal} makes PostgreSQL read the LSN after
-   * it has taken the snapshot, and before it scans the table. The LSN has to be read before the
-   * scan because the scan can itself write WAL, by pruning a page.
+   * The query that reads a batch of rows. It converts each payload to text once and adds up the
+   * sizes of the rows, so that the batch ends when it reaches its size limit. The query also
+   * returns the current end of the WAL, for {@link #walEnd()}. The condition on the CTE {@code wal}
+   * makes PostgreSQL read the LSN after it has taken the snapshot, and before it scans the table.
+   * The LSN has to be read before the scan because the scan can itself write WAL, by pruning a
+   * page.
    */
   private static final String ROWS =
       """
@@ -50,7 +55,12 @@ final class OutboxReader {
       """;
 
   /**
-   * The condition for new rows that may be sent. It selects the rows of the relay's buckets after a given position. It excludes the events that the caller lists by ID, such as those in flight. It also excludes the events that wait behind an earlier event of their aggregate, and the aggregate types whose topics are unavailable. PostgreSQL runs each subquery only once, and then searches the result by hash or by binary search. The condition therefore stays cheap even if its array parameters are long.
+   * The condition for new rows that may be sent. It selects the rows of the relay's buckets after a
+   * given position. It excludes the events that the caller lists by ID, such as those in flight. It
+   * also excludes the events that wait behind an earlier event of their aggregate, and the
+   * aggregate types whose topics are unavailable. PostgreSQL runs each subquery only once, and then
+   * searches the result by hash or by binary search. The condition therefore stays cheap even if
+   * its array parameters are long.
    */
   private static final String SENDABLE =
       """
@@ -69,12 +79,15 @@ final class OutboxReader {
       "position = ANY (?) AND (id IN (SELECT unnest(?::uuid[]))) IS TRUE";
 
   /**
-   * The row limit of the first query. The row limit doubles after each batch that was not cut short by the limit on its size in bytes. The row limit starts low, because PostgreSQL converts the payloads of all rows up to the limit to
-   * text, even those that the size limit then excludes.
+   * The row limit of the first query. The row limit doubles after each batch that was not cut short
+   * by the limit on its size in bytes. The row limit starts low, because PostgreSQL converts the
+   * payloads of all rows up to the limit to text, even those that the size limit then excludes.
    */
   private static final int FEW = 100;
 
-  /** The rows that a query has found. {@code isLast} is true if there were no further matching rows. */
+  /**
+   * The rows that a query has found. {@code isLast} is true if there were no further matching rows.
+   */
   record Rows(List<EventRow> rows, boolean isLast) {}
 
   private final long maxBytes;
@@ -126,7 +139,9 @@ final class OutboxReader {
   }
 
   /**
-   * Estimates the size of rows in bytes. The estimate is never lower than the size that the query has measured. With a lower estimate, a batch that the size limit has cut short could be mistaken for the last batch.
+   * Estimates the size of rows in bytes. The estimate is never lower than the size that the query
+   * has measured. With a lower estimate, a batch that the size limit has cut short could be
+   * mistaken for the last batch.
    */
   private static long bytesOf(List<EventRow> rows) {
     return 3 * rows.stream().mapToLong(EventRow::characters).sum();

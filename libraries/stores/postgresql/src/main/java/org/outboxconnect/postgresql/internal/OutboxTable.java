@@ -10,9 +10,11 @@ import org.outboxconnect.contract.internal.postgresql.Installations;
 /**
  * The names of an outbox table and of the objects that belong to it.
  *
- * @param oid the table's OID, which is part of the relay's advisory lock keys and of the name of the notification channel
+ * @param oid the table's OID, which is part of the relay's advisory lock keys and of the name of
+ *     the notification channel
  * @param name the table's name, quoted and with its schema
- * @param sequence the name of the sequence that fills the column {@code position}; null if there is no such sequence
+ * @param sequence the name of the sequence that fills the column {@code position}; null if there is
+ *     no such sequence
  * @param parked the name of the table that lists the outbox's parked events
  */
 record OutboxTable(long oid, String name, @Nullable String sequence, String parked) {
@@ -33,7 +35,9 @@ record OutboxTable(long oid, String name, @Nullable String sequence, String park
 
   /**
    * Returns a row if our own schema, {@code outbox_connect}, holds the database's only installation
-   * of Outbox Connect, and the role may use that schema. With several installations, the outbox in our schema could belong to another service. Without the privilege {@code USAGE} on the schema, looking up the table with {@code to_regclass} would fail.
+   * of Outbox Connect, and the role may use that schema. With several installations, the outbox in
+   * our schema could belong to another service. Without the privilege {@code USAGE} on the schema,
+   * looking up the table with {@code to_regclass} would fail.
    */
   private static final String MAY_USE_OWN_SCHEMA =
       """
@@ -43,7 +47,10 @@ record OutboxTable(long oid, String name, @Nullable String sequence, String park
 
   /**
    * Finds the configured table; empty if there is none. If that is an application's own table whose
-   * trigger {@code outbox_forward} forwards its rows to an outbox, the result is that outbox. If the configured name is the default, {@code outbox}, and the search path has no such outbox, this method also looks in the schema {@code outbox_connect}. It does so only if that schema holds the database's only installation.
+   * trigger {@code outbox_forward} forwards its rows to an outbox, the result is that outbox. If
+   * the configured name is the default, {@code outbox}, and the search path has no such outbox,
+   * this method also looks in the schema {@code outbox_connect}. It does so only if that schema
+   * holds the database's only installation.
    */
   static Optional<OutboxTable> find(Connection connection, String configured) throws SQLException {
     Optional<OutboxTable> named = read(connection, configured);
@@ -73,7 +80,10 @@ record OutboxTable(long oid, String name, @Nullable String sequence, String park
         new Problem(Problem.TABLE, "Table %s was replaced.".formatted(name)));
   }
 
-  /** Returns the {@code NOTIFY} channel on which the table's trigger {@code outbox_notify} wakes the relay. */
+  /**
+   * Returns the {@code NOTIFY} channel on which the table's trigger {@code outbox_notify} wakes the
+   * relay.
+   */
   String channel() {
     return "outbox." + oid;
   }

@@ -10,7 +10,9 @@ import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.Parked;
 
 /**
- * Reads and writes the table of parked events for the polling relay. The table has one entry for each parked event, and the event itself stays in the outbox table. Operators use the entries to inspect the events and to release them for a retry.
+ * Reads and writes the table of parked events for the polling relay. The table has one entry for
+ * each parked event, and the event itself stays in the outbox table. Operators use the entries to
+ * inspect the events and to release them for a retry.
  */
 final class ParkedTable {
 
@@ -53,7 +55,11 @@ final class ParkedTable {
     this.delete = "DELETE FROM %s WHERE event_id = ANY (?)".formatted(table.parked());
   }
 
-  /** Loads the entries of the parked events that belong to these buckets and are still unpublished. The query looks up each event by its primary key. {@code OFFSET 0} keeps the planner from reading all unpublished rows instead. */
+  /**
+   * Loads the entries of the parked events that belong to these buckets and are still unpublished.
+   * The query looks up each event by its primary key. {@code OFFSET 0} keeps the planner from
+   * reading all unpublished rows instead.
+   */
   List<Parked> load(Set<Integer> buckets) throws SQLException {
     return Queries.query(
         connection,
@@ -67,7 +73,11 @@ final class ParkedTable {
         connection.createArrayOf("integer", buckets.toArray()));
   }
 
-  /** Inserts or updates the entry of a parked event. No entry is inserted if an operator has repaired the event since the relay read it. The event counts as repaired if its row is marked as published, or has a different aggregate type or ID. */
+  /**
+   * Inserts or updates the entry of a parked event. No entry is inserted if an operator has
+   * repaired the event since the relay read it. The event counts as repaired if its row is marked
+   * as published, or has a different aggregate type or ID.
+   */
   int save(Parked parked, String reason) throws SQLException {
     return Queries.run(
         connection,
@@ -91,7 +101,12 @@ final class ParkedTable {
   }
 
   /**
-   * Whether an operator has resolved the parked events of any of these aggregates. The caller passes the aggregates whose later events the relay is holding back. An aggregate counts as resolved if it has no entry left in the table of parked events. If consecutive calls find the same resolved aggregates, only the first call returns true. That can happen because the relay keeps holding back an aggregate while its parked event is in flight, even if the event's entry is gone.
+   * Whether an operator has resolved the parked events of any of these aggregates. The caller
+   * passes the aggregates whose later events the relay is holding back. An aggregate counts as
+   * resolved if it has no entry left in the table of parked events. If consecutive calls find the
+   * same resolved aggregates, only the first call returns true. That can happen because the relay
+   * keeps holding back an aggregate while its parked event is in flight, even if the event's entry
+   * is gone.
    */
   boolean hasNewlyResolved(Set<String> aggregates) throws SQLException {
     String before = lastResolved;

@@ -10,17 +10,26 @@ import java.net.SocketTimeoutException;
 import javax.net.SocketFactory;
 
 /**
- * Creates sockets on which the JDBC driver can check for new data without a delay. That check is called a <i>peek</i>. pgjdbc peeks with a read that times out after one millisecond. On a normal socket, that wait would delay every notification and every batch of events. These sockets answer a peek at once. If the peek has found nothing, the thread can wait for data with {@link #awaitBytes}. See
- * docs/development/rationale.md#why-has-a-relay-that-listens-sockets-of-its-own.
+ * Creates sockets on which the JDBC driver can check for new data without a delay. That check is
+ * called a <i>peek</i>. pgjdbc peeks with a read that times out after one millisecond. On a normal
+ * socket, that wait would delay every notification and every batch of events. These sockets answer
+ * a peek at once. If the peek has found nothing, the thread can wait for data with {@link
+ * #awaitBytes}. See docs/development/rationale.md#why-has-a-relay-that-listens-sockets-of-its-own.
  */
 public final class PeekingSocketFactory extends SocketFactory {
 
-  /** The timeout of the driver's peek. On this factory's sockets, a read with this timeout does not wait at all. */
+  /**
+   * The timeout of the driver's peek. On this factory's sockets, a read with this timeout does not
+   * wait at all.
+   */
   public static final int PEEK_MILLIS = 1;
 
   private static final ThreadLocal<PeekingSocket> EMPTY = new ThreadLocal<>();
 
-  /** Creates the factory. The driver calls this constructor if its property {@code socketFactory} names this class. */
+  /**
+   * Creates the factory. The driver calls this constructor if its property {@code socketFactory}
+   * names this class.
+   */
   public PeekingSocketFactory() {}
 
   @Override

@@ -14,7 +14,10 @@ import org.outboxconnect.contract.internal.Daemons;
 import org.postgresql.PGConnection;
 
 /**
- * Borrows the relay's connections from the application's data source. The relay uses this class if it cannot read the data source's URL and credentials, and so cannot open connections of its own. Closing a borrowed connection aborts it instead of returning it for reuse. The pool therefore never lends the application a connection that still has the relay's locks and settings.
+ * Borrows the relay's connections from the application's data source. The relay uses this class if
+ * it cannot read the data source's URL and credentials, and so cannot open connections of its own.
+ * Closing a borrowed connection aborts it instead of returning it for reuse. The pool therefore
+ * never lends the application a connection that still has the relay's locks and settings.
  */
 final class PoolEndpoint implements Endpoint {
 
@@ -48,7 +51,9 @@ final class PoolEndpoint implements Endpoint {
   }
 
   /**
-   * Fails unless the pool can lend a second connection, so that the relay does not take the application's only connection. The test borrows a connection on another thread and waits for a limited time, because some pools wait for a free connection indefinitely.
+   * Fails unless the pool can lend a second connection, so that the relay does not take the
+   * application's only connection. The test borrows a connection on another thread and waits for a
+   * limited time, because some pools wait for a free connection indefinitely.
    */
   private void requireSpare() throws SQLException {
     if (hasSpare) {

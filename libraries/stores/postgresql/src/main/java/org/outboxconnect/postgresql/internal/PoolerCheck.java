@@ -8,7 +8,9 @@ import org.outboxconnect.relay.store.StoreSettings;
 import org.postgresql.PGConnection;
 
 /**
- * Detects a connection pooler, such as PgBouncer, that shares server sessions among its clients. The polling relay cannot work through such a pooler, because the relay's locks belong to its server session. A proxy that gives each connection its own server session is accepted.
+ * Detects a connection pooler, such as PgBouncer, that shares server sessions among its clients.
+ * The polling relay cannot work through such a pooler, because the relay's locks belong to its
+ * server session. A proxy that gives each connection its own server session is accepted.
  */
 final class PoolerCheck {
 
@@ -22,7 +24,11 @@ final class PoolerCheck {
           Problem.HOST,
           "Found a pooler that shares server sessions. The relay needs its own session to hold its locks. [Hint: give the relay the URL of the server or its direct endpoint, in Spring Boot with outbox.relay.url, or with outbox.jdbc-url in a reactive service; the application may keep using the pooler]");
 
-  /** How many times {@link #isPooled} compares the backend process IDs of two connections. One comparison is not enough, because a busy pooler can give a connection the same backend again by chance. */
+  /**
+   * How many times {@link #isPooled} compares the backend process IDs of two connections. One
+   * comparison is not enough, because a busy pooler can give a connection the same backend again by
+   * chance.
+   */
   private static final int ROUNDS = 5;
 
   private static final String BACKEND = "SELECT pg_backend_pid()";
@@ -36,7 +42,10 @@ final class PoolerCheck {
   }
 
   /**
-   * Whether the connection goes through a pooler. The server announces a process ID when a client connects. If that ID equals {@code pg_backend_pid()}, there is no pooler. A pooler announces an ID of its own, but so do some proxies. A different ID therefore does not prove that there is a pooler, and this method then makes further checks.
+   * Whether the connection goes through a pooler. The server announces a process ID when a client
+   * connects. If that ID equals {@code pg_backend_pid()}, there is no pooler. A pooler announces an
+   * ID of its own, but so do some proxies. A different ID therefore does not prove that there is a
+   * pooler, and this method then makes further checks.
    */
   static boolean isPooled(Connection connection, Endpoint endpoint, StoreSettings settings)
       throws SQLException {
@@ -48,7 +57,10 @@ final class PoolerCheck {
         && number(connection, IDLE_TIMEOUT) != settings.sessionTimeout().toMillis()) {
       return true;
     }
-    // Ask two connections in turn for their backend's process ID, which reveals a pooler in one of two ways. If the pooler reuses the backend that was released last, the second connection gets the backend of the first. If the pooler rotates its backends, the first connection gets a different backend than before.
+    // Ask two connections in turn for their backend's process ID, which reveals a pooler in one of
+    // two ways. If the pooler reuses the backend that was released last, the second connection gets
+    // the backend of the first. If the pooler rotates its backends, the first connection gets a
+    // different backend than before.
     try (Connection other = endpoint.open()) {
       for (int round = 0; round < ROUNDS; round++) {
         if (number(connection, BACKEND) != backend || number(other, BACKEND) == backend) {

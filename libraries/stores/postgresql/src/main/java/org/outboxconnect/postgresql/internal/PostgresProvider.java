@@ -13,7 +13,9 @@ import org.outboxconnect.relay.store.StoreProvider;
 import org.outboxconnect.relay.store.StoreSettings;
 import org.outboxconnect.storeadmin.StoreUrl;
 
-/** Creates the {@link PostgresStore} through which an embedded relay polls an outbox in PostgreSQL. */
+/**
+ * Creates the {@link PostgresStore} through which an embedded relay polls an outbox in PostgreSQL.
+ */
 public final class PostgresProvider implements StoreProvider {
 
   /** Called by {@link java.util.ServiceLoader}. */

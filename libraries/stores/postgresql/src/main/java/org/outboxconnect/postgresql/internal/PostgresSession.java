@@ -24,15 +24,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A polling relay's session with PostgreSQL. The session's connection holds the advisory locks through which the relay owns its buckets. The relay also reads events and marks them as published on that connection, which is always in autocommit mode.
+ * A polling relay's session with PostgreSQL. The session's connection holds the advisory locks
+ * through which the relay owns its buckets. The relay also reads events and marks them as published
+ * on that connection, which is always in autocommit mode.
  */
 public final class PostgresSession implements StoreSession {
 
   /**
-   * The statement that marks events as published. It matches each event's ID as well as its <i>position</i>, which is the row's number from the table's sequence. The ID is needed because another event may have
-   * the same position after a TRUNCATE. {@code IS TRUE} keeps the planner from turning the subquery
-   * for the IDs into a join, whose plan could start by reading all unpublished rows. The setting
-   * {@code outbox.marking} tells the table's validation that it need not check the updated rows again.
+   * The statement that marks events as published. It matches each event's ID as well as its
+   * <i>position</i>, which is the row's number from the table's sequence. The ID is needed because
+   * another event may have the same position after a TRUNCATE. {@code IS TRUE} keeps the planner
+   * from turning the subquery for the IDs into a join, whose plan could start by reading all
+   * unpublished rows. The setting {@code outbox.marking} tells the table's validation that it need
+   * not check the updated rows again.
    */
   private static final String MARK =
       """
@@ -64,7 +68,10 @@ public final class PostgresSession implements StoreSession {
       """;
 
   /**
-   * Limits how often the session <i>rewinds</i>, which makes the next read start at the table's first position. Normally, the session rewinds after every periodic check of the table ({@link #verify}). While events are held back, for example behind a parked event, it rewinds only once in this many checks, because the next read has to scan all of those events again.
+   * Limits how often the session <i>rewinds</i>, which makes the next read start at the table's
+   * first position. Normally, the session rewinds after every periodic check of the table ({@link
+   * #verify}). While events are held back, for example behind a parked event, it rewinds only once
+   * in this many checks, because the next read has to scan all of those events again.
    */
   private static final int CHECKS_PER_REWIND = 60;
 
@@ -101,11 +108,15 @@ public final class PostgresSession implements StoreSession {
   }
 
   /**
-   * Keeps the session from timing out. This method runs on the background thread of {@link Renewal}, and shares the connection with the relay's thread. That is safe because the driver runs only one statement at a time.
+   * Keeps the session from timing out. This method runs on the background thread of {@link
+   * Renewal}, and shares the connection with the relay's thread. That is safe because the driver
+   * runs only one statement at a time.
    */
   private void keepAlive() throws SQLException {
     Queries.run(connection, "SELECT 1");
-    // Remove the received notifications from the driver, and remember only that there were some. Without this, the driver would collect notifications without limit while Connect does not poll the task, for example because the task is paused.
+    // Remove the received notifications from the driver, and remember only that there were some.
+    // Without this, the driver would collect notifications without limit while Connect does not
+    // poll the task, for example because the task is paused.
     if (connection.unwrap(PGConnection.class).getNotifications().length > 0) {
       notified.set(true);
     }
@@ -148,13 +159,17 @@ public final class PostgresSession implements StoreSession {
           if (System.nanoTime() - nextCheckNanos >= 0) {
             verify();
             if (!scan.excludesEvents(query) || ++checksWhileHolding % CHECKS_PER_REWIND == 0) {
-              // Read from the first position again. That finds old rows that have become unpublished again because someone cleared their published_at. It also finds new rows that got a low position because someone lowered the sequence with setval, which the relay cannot always detect.
+              // Read from the first position again. That finds old rows that have become
+              // unpublished again because someone cleared their published_at. It also finds new
+              // rows that got a low position because someone lowered the sequence with setval,
+              // which the relay cannot always detect.
               scan.rewind();
             }
             nextCheckNanos = System.nanoTime() + store.checkInterval.toNanos();
           }
           if (store.settings.listens()) {
-            // Discard the received notifications, so that they do not accumulate in the driver. They are not needed, because the following query sees the events that they announce.
+            // Discard the received notifications, so that they do not accumulate in the driver.
+            // They are not needed, because the following query sees the events that they announce.
             connection.unwrap(PGConnection.class).getNotifications();
           }
           Optional<Batch> batch = scan.read(query);
@@ -187,7 +202,10 @@ public final class PostgresSession implements StoreSession {
   }
 
   /**
-   * Whether the rows of the last read are durable. The caller also needs to know that this session still owns its buckets, but that takes no separate check. Each read is followed by another statement on the same connection. The success of that statement shows that the database session, and therefore its advisory locks, still existed after the read.
+   * Whether the rows of the last read are durable. The caller also needs to know that this session
+   * still owns its buckets, but that takes no separate check. Each read is followed by another
+   * statement on the same connection. The success of that statement shows that the database
+   * session, and therefore its advisory locks, still existed after the read.
    */
   @Override
   public boolean isConfirmed() {
@@ -196,7 +214,8 @@ public final class PostgresSession implements StoreSession {
 
   /**
    * Marks events as published. If {@code confirm} is true, this method always makes a synchronous
-   * commit, even if it marks no row. That commit also flushes all earlier WAL. The events that the relay has read are then durable, even if their writers committed asynchronously.
+   * commit, even if it marks no row. That commit also flushes all earlier WAL. The events that the
+   * relay has read are then durable, even if their writers committed asynchronously.
    */
   @Override
   public void mark(List<Event> events, boolean confirm) throws StoreException {
@@ -286,14 +305,19 @@ public final class PostgresSession implements StoreSession {
 
   @Override
   public boolean awaitCommit(long maxMillis) throws StoreException {
-    // Use a timeout above PEEK_MILLIS, which is 1 ms, because the two lower values have special meanings. With 0, the driver would wait forever. With exactly PEEK_MILLIS, a socket from PeekingSocketFactory would not wait at all.
+    // Use a timeout above PEEK_MILLIS, which is 1 ms, because the two lower values have special
+    // meanings. With 0, the driver would wait forever. With exactly PEEK_MILLIS, a socket from
+    // PeekingSocketFactory would not wait at all.
     int millis = (int) Math.max(PeekingSocketFactory.PEEK_MILLIS + 1, maxMillis);
     return notified.getAndSet(false)
         || call(() -> connection.unwrap(PGConnection.class).getNotifications(millis).length > 0);
   }
 
   /**
-   * Runs an operation, and converts an SQL failure into a {@link StoreException}. If the operation fails on a missing object or privilege, this method first checks the table with {@link #verify}. If that check also fails, its error is thrown instead, because it explains the problem better.
+   * Runs an operation, and converts an SQL failure into a {@link StoreException}. If the operation
+   * fails on a missing object or privilege, this method first checks the table with {@link
+   * #verify}. If that check also fails, its error is thrown instead, because it explains the
+   * problem better.
    */
   private <T> T call(Operation<T> operation) throws StoreException {
     return translated(

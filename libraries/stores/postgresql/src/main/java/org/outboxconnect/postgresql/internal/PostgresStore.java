@@ -14,11 +14,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives the polling relay access to an outbox table in PostgreSQL. The relay works through a session ({@link PostgresSession}), which owns buckets through advisory locks, and marks events as published by setting {@code published_at}.
+ * Gives the polling relay access to an outbox table in PostgreSQL. The relay works through a
+ * session ({@link PostgresSession}), which owns buckets through advisory locks, and marks events as
+ * published by setting {@code published_at}.
  */
 public final class PostgresStore implements OutboxStore {
 
-  /** How often a session checks that the table is still usable. After each check, the session normally reads the table's unpublished rows from the beginning again. */
+  /**
+   * How often a session checks that the table is still usable. After each check, the session
+   * normally reads the table's unpublished rows from the beginning again.
+   */
   public static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
 
   private static final Logger LOG = LoggerFactory.getLogger(PostgresStore.class);
@@ -87,7 +92,10 @@ public final class PostgresStore implements OutboxStore {
     return table;
   }
 
-  /** Returns the problems that would keep a Connect task from opening a session. This method changes nothing in the database. */
+  /**
+   * Returns the problems that would keep a Connect task from opening a session. This method changes
+   * nothing in the database.
+   */
   public List<Problem> problems() {
     try (Connection connection = endpoint.open(settings.listens())) {
       return PoolerCheck.isPooled(connection, endpoint, settings)
@@ -116,8 +124,10 @@ public final class PostgresStore implements OutboxStore {
   }
 
   /**
-   * Registers the relay in {@code outbox_registry} if possible. Once the relay is registered, writers store events in a form that polling can read. Calling this method lets that take effect before Connect reports the task as running. A failure is ignored,
-   * because each session registers again when it opens.
+   * Registers the relay in {@code outbox_registry} if possible. Once the relay is registered,
+   * writers store events in a form that polling can read. Calling this method lets that take effect
+   * before Connect reports the task as running. A failure is ignored, because each session
+   * registers again when it opens.
    */
   public void tryToRegister() {
     try (Connection connection = endpoint.open()) {

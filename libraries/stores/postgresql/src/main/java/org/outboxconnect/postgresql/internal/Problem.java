@@ -8,7 +8,8 @@ import org.outboxconnect.relay.store.StoreException;
  * Describes a problem that keeps the relay from working.
  *
  * @param key the name of the connector setting that the problem concerns
- * @param text a message that says what was expected, what was found, and what to do. It must not contain secrets.
+ * @param text a message that says what was expected, what was found, and what to do. It must not
+ *     contain secrets.
  */
 public record Problem(String key, String text) {
 
@@ -17,7 +18,9 @@ public record Problem(String key, String text) {
   static final String NOTIFY = "notify.enabled";
 
   /**
-   * The advice that is appended to the error "protocol violation" (SQLSTATE 08P01). PgBouncer reports that error if a client passes session settings when it connects, because PgBouncer cannot preserve those settings.
+   * The advice that is appended to the error "protocol violation" (SQLSTATE 08P01). PgBouncer
+   * reports that error if a client passes session settings when it connects, because PgBouncer
+   * cannot preserve those settings.
    */
   private static final String POOLER =
       " [Hint: if that is a pooler, give the host and port of the server itself]";

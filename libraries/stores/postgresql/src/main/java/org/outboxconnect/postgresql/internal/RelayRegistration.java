@@ -10,15 +10,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Registers the polling relay in {@code outbox_registry}. The outbox's write functions then leave each event in the table, whatever the write mode, so that polling can find it. If the schema has no registry, a connector only logs a warning and still relays the outbox. An embedded relay refuses to relay such an outbox.
+ * Registers the polling relay in {@code outbox_registry}. The outbox's write functions then leave
+ * each event in the table, whatever the write mode, so that polling can find it. If the schema has
+ * no registry, a connector only logs a warning and still relays the outbox. An embedded relay
+ * refuses to relay such an outbox.
  */
 final class RelayRegistration {
 
   private static final Logger LOG = LoggerFactory.getLogger(RelayRegistration.class);
 
   /**
-   * Finds the schemas in which Outbox Connect has installed the function with a given name. The query checks the function's owner, because any role could
-   * create a function with this name.
+   * Finds the schemas in which Outbox Connect has installed the function with a given name. The
+   * query checks the function's owner, because any role could create a function with this name.
    */
   private static final String HOMES =
       """
@@ -30,7 +33,10 @@ final class RelayRegistration {
           .formatted(Installations.CONTAIN_FUNCTION);
 
   /**
-   * Returns the name of the outbox's slot if a CDC relay serves the outbox. That is the case if the registry names a CDC relay. If no relay is registered, the query assumes a CDC relay if two conditions hold: a slot exists with the name that the registry gives for the outbox, and a publication includes the outbox table.
+   * Returns the name of the outbox's slot if a CDC relay serves the outbox. That is the case if the
+   * registry names a CDC relay. If no relay is registered, the query assumes a CDC relay if two
+   * conditions hold: a slot exists with the name that the registry gives for the outbox, and a
+   * publication includes the outbox table.
    */
   private static final String SERVED_BY_CDC =
       """
@@ -43,7 +49,11 @@ final class RelayRegistration {
 
   private List<String> logged = List.of();
 
-  /** Registers the relay, and logs the warnings that the previous registration did not return. The relay repeats the registration periodically, because the registry can change while the relay runs. */
+  /**
+   * Registers the relay, and logs the warnings that the previous registration did not return. The
+   * relay repeats the registration periodically, because the registry can change while the relay
+   * runs.
+   */
   void renew(Connection connection, OutboxTable table, PostgresStore store) throws SQLException {
     List<String> warnings = register(connection, table, store);
     warnings.stream().filter(text -> !logged.contains(text)).forEach(text -> LOG.warn("{}", text));
@@ -51,7 +61,9 @@ final class RelayRegistration {
   }
 
   /**
-   * Registers the relay like {@link #renew}, but gives up until the next call if a table that the registration uses is locked. The relay does not need those tables to read events or to mark them as published, so it keeps delivering events instead of waiting for the lock.
+   * Registers the relay like {@link #renew}, but gives up until the next call if a table that the
+   * registration uses is locked. The relay does not need those tables to read events or to mark
+   * them as published, so it keeps delivering events instead of waiting for the lock.
    */
   void renewUnlessLocked(Connection connection, OutboxTable table, PostgresStore store)
       throws SQLException {

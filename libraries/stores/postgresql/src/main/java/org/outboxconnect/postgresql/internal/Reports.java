@@ -11,14 +11,19 @@ import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.outboxconnect.relay.internal.store.PendingErrors;
 
 /**
- * Collects a task's publish errors and quarantined events for {@code outbox_status}. Counting happens in memory, and never blocks. A separate thread calls {@link #write()} to store the sums in the database. Each write opens its own connection, and closes it afterwards.
+ * Collects a task's publish errors and quarantined events for {@code outbox_status}. Counting
+ * happens in memory, and never blocks. A separate thread calls {@link #write()} to store the sums
+ * in the database. Each write opens its own connection, and closes it afterwards.
  */
 public final class Reports extends PendingErrors {
 
   private static final int NETWORK_TIMEOUT_MILLIS = 10_000;
 
   /**
-   * The settings of the connection that writes the counts. Its lock timeout is shorter than PostgreSQL's {@code deadlock_timeout}. If this connection and a transaction of the relay block each other, this connection therefore gives up first, and PostgreSQL does not abort the relay's transaction.
+   * The settings of the connection that writes the counts. Its lock timeout is shorter than
+   * PostgreSQL's {@code deadlock_timeout}. If this connection and a transaction of the relay block
+   * each other, this connection therefore gives up first, and PostgreSQL does not abort the relay's
+   * transaction.
    */
   private static final SessionSettings SESSION =
       SessionSettings.BOOKKEEPING
@@ -26,8 +31,8 @@ public final class Reports extends PendingErrors {
           .with("lock_timeout", Jdbc.PERIODIC_LOCK_TIMEOUT);
 
   /**
-   * Finds the schemas that have the function {@code outbox_relay_report}, which stores the counts. The query checks the function's owner, because any role
-   * could create a function with this name.
+   * Finds the schemas that have the function {@code outbox_relay_report}, which stores the counts.
+   * The query checks the function's owner, because any role could create a function with this name.
    */
   private static final String HOMES =
       """

@@ -7,7 +7,9 @@ import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 
 /**
- * Recognizes the failures that a DBA's restrictions cause, for both the CDC and the polling relay. The restrictions are row-level security, event triggers and revoked privileges. This class matches the names of server routines and database objects in the error instead of the error's
+ * Recognizes the failures that a DBA's restrictions cause, for both the CDC and the polling relay.
+ * The restrictions are row-level security, event triggers and revoked privileges. This class
+ * matches the names of server routines and database objects in the error instead of the error's
  * wording, because the server can translate its messages into other languages.
  */
 public final class Restrictions {

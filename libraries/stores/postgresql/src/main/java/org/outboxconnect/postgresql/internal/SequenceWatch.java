@@ -10,9 +10,13 @@ import org.outboxconnect.contract.internal.Queries;
 /**
  * Detects that the sequence of the outbox's {@code position} column was reset, so that positions
  * are being reused. PostgreSQL gives a restarted sequence a new data file, so a restart is detected
- * even after the sequence has passed its previous value. A reset with {@code setval} keeps the data file, so such a reset is detected only while the sequence's value is lower than at the previous check.
+ * even after the sequence has passed its previous value. A reset with {@code setval} keeps the data
+ * file, so such a reset is detected only while the sequence's value is lower than at the previous
+ * check.
  *
- * <p>The query of this class runs after every read of the outbox anyway, so the same query also checks whether the WAL has been flushed. That tells the relay whether the rows that it has just read are durable.
+ * <p>The query of this class runs after every read of the outbox anyway, so the same query also
+ * checks whether the WAL has been flushed. That tells the relay whether the rows that it has just
+ * read are durable.
  */
 final class SequenceWatch {
 
@@ -41,7 +45,8 @@ final class SequenceWatch {
   /**
    * Whether the sequence was reset since the previous call.
    *
-   * @param walEnd the end of the WAL at the last read of the outbox, or null if it is unknown. After this call, {@link #isFlushed} reports whether the WAL is durable up to this LSN.
+   * @param walEnd the end of the WAL at the last read of the outbox, or null if it is unknown.
+   *     After this call, {@link #isFlushed} reports whether the WAL is durable up to this LSN.
    * @throws UnusableTableException if the name of the table now belongs to another table
    */
   boolean wasReset(@Nullable String walEnd) throws SQLException {
@@ -69,7 +74,9 @@ final class SequenceWatch {
   }
 
   /**
-   * Whether the connection may call the functions that return the WAL's insert and flush positions. Some managed servers refuse those calls. This method also returns false if the connection is lost. That failure is not hidden, because the caller's next statement fails too.
+   * Whether the connection may call the functions that return the WAL's insert and flush positions.
+   * Some managed servers refuse those calls. This method also returns false if the connection is
+   * lost. That failure is not hidden, because the caller's next statement fails too.
    */
   static boolean hasWalFunctions(Connection connection) {
     try {

@@ -18,14 +18,19 @@ public final class SessionOptions {
 
   private static final int CONNECT_SECONDS = 10;
 
-  /** The driver treats a connection as broken if it has waited this many seconds for data from the server. */
+  /**
+   * The driver treats a connection as broken if it has waited this many seconds for data from the
+   * server.
+   */
   private static final int SOCKET_SECONDS = 30;
 
   /**
    * The settings of each of the relay's database sessions. With the TCP keepalives, the server
    * notices within 25 seconds that the relay's host has vanished, and then frees that relay's
    * locks. Each query is planned only once, because planning takes five times as long as reading a
-   * few events. The {@code enable_*} settings make the plans use the index on the outbox's column {@code position}. Without them, the planner could avoid the index if the table has just filled up, and its statistics still describe it as empty.
+   * few events. The {@code enable_*} settings make the plans use the index on the outbox's column
+   * {@code position}. Without them, the planner could avoid the index if the table has just filled
+   * up, and its statistics still describe it as empty.
    */
   private static final SessionSettings FIXED =
       SessionSettings.BASE
@@ -45,7 +50,10 @@ public final class SessionOptions {
 
   private SessionOptions() {}
 
-  /** Returns the connection properties for the JDBC driver. Pass true if the connection will wait for notifications with {@code LISTEN}. */
+  /**
+   * Returns the connection properties for the JDBC driver. Pass true if the connection will wait
+   * for notifications with {@code LISTEN}.
+   */
   public static Properties driverProperties(boolean listens) {
     Properties properties = new Properties();
     // Connect only to a primary, because the host name may point to a standby after a failover.
@@ -63,7 +71,10 @@ public final class SessionOptions {
     return properties;
   }
 
-  /** Returns the server settings as a value for the driver's property {@code options}, which applies them when the connection opens. */
+  /**
+   * Returns the server settings as a value for the driver's property {@code options}, which applies
+   * them when the connection opens.
+   */
   public static String atStartup(Duration sessionTimeout) {
     return settings(sessionTimeout).startupOptions();
   }
@@ -82,10 +93,10 @@ public final class SessionOptions {
   }
 
   /**
-   * Returns the settings of {@link #FIXED} together with three timeouts. The timeouts are needed because TCP keepalives do not detect a frozen relay,
-   * because the kernel of its host still answers them. These timeouts end the database session of
-   * such a relay, whether the server is waiting for the next statement or for the relay to read a
-   * result.
+   * Returns the settings of {@link #FIXED} together with three timeouts. The timeouts are needed
+   * because TCP keepalives do not detect a frozen relay, because the kernel of its host still
+   * answers them. These timeouts end the database session of such a relay, whether the server is
+   * waiting for the next statement or for the relay to read a result.
    */
   private static SessionSettings settings(Duration sessionTimeout) {
     String millis = Long.toString(sessionTimeout.toMillis());

@@ -21,10 +21,12 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds the next outbox rows in the buckets that a polling relay owns.
  *
- * <p>A row's <i>position</i> is its number from the table's sequence. Suppose that event A was committed before event B of the same aggregate was inserted. A then
- * has the smaller position, and every query that sees B also sees A. To keep that order, each query reads rows in the order of their positions. It starts low enough to include every position at which an unread row exists or can still appear. Events that have to wait, for example behind a parked
- * event, stay unchanged in the table. Later queries avoid them by beginning at a position above
- * them.
+ * <p>A row's <i>position</i> is its number from the table's sequence. Suppose that event A was
+ * committed before event B of the same aggregate was inserted. A then has the smaller position, and
+ * every query that sees B also sees A. To keep that order, each query reads rows in the order of
+ * their positions. It starts low enough to include every position at which an unread row exists or
+ * can still appear. Events that have to wait, for example behind a parked event, stay unchanged in
+ * the table. Later queries avoid them by beginning at a position above them.
  */
 final class TableScan {
 
@@ -53,7 +55,10 @@ final class TableScan {
   /** The position up to which all rows have been read, and no further row can appear. */
   private long settled = Long.MIN_VALUE;
 
-  /** The position up to which the queries have read all rows that were visible at the time. Unlike with {@link #settled}, a transaction that commits late can still add a row below this position. */
+  /**
+   * The position up to which the queries have read all rows that were visible at the time. Unlike
+   * with {@link #settled}, a transaction that commits late can still add a row below this position.
+   */
   private long reached = Long.MIN_VALUE;
 
   private long lastRead = Long.MIN_VALUE;
@@ -69,7 +74,9 @@ final class TableScan {
 
   /** Reads the next batch. Returns empty if the sequence was reset. */
   Optional<Batch> read(Query query) throws SQLException {
-    // Advance the horizon if there are rows above the position "settled", so that later queries can start above those rows. Events that have to wait count as such rows too, although no query has returned them.
+    // Advance the horizon if there are rows above the position "settled", so that later queries can
+    // start above those rows. Events that have to wait count as such rows too, although no query
+    // has returned them.
     if ((settled < lastRead || settled == Long.MIN_VALUE || excludesEvents(query))
         && System.nanoTime() - nextHorizonNanos >= 0) {
       horizon.advance();
@@ -78,7 +85,9 @@ final class TableScan {
     List<EventRow> retries = reader.read(query.retries());
     OutboxReader.Rows found =
         query.limit() == 0 ? new OutboxReader.Rows(List.of(), true) : readNewRows(query);
-    // Check whether the sequence was reset. After a reset, new rows get low positions, which the queries above skip. The check runs after the queries, because a check before them would overlook a reset that happens between the check and the queries.
+    // Check whether the sequence was reset. After a reset, new rows get low positions, which the
+    // queries above skip. The check runs after the queries, because a check before them would
+    // overlook a reset that happens between the check and the queries.
     if (sequence.wasReset(reader.walEnd())) {
       LOG.info("The sequence of {} was reset; reading from the start", table.name());
       horizon.reset();
@@ -106,12 +115,18 @@ final class TableScan {
     return new OutboxReader.Rows(requireNonNull(suspended.get(false)), found.isLast());
   }
 
-  /** Whether some events have to wait, behind a parked event or for an unavailable topic or partition. A query that starts at the first position would have to scan those events without returning them. */
+  /**
+   * Whether some events have to wait, behind a parked event or for an unavailable topic or
+   * partition. A query that starts at the first position would have to scan those events without
+   * returning them.
+   */
   boolean excludesEvents(Query query) {
     return !query.waiting().isEmpty() || !query.suspendedTypes().isEmpty() || hasSkipped;
   }
 
-  /** Whether the rows that the last read returned were known to be durable at the end of that read. */
+  /**
+   * Whether the rows that the last read returned were known to be durable at the end of that read.
+   */
   boolean isDurable() {
     return sequence.isFlushed();
   }
@@ -126,7 +141,10 @@ final class TableScan {
   }
 
   /**
-   * Makes the next query start at the first position, and also resets {@link #reached}. The relay checks {@link #hasReached} before it retries a parked event, so the reset keeps the retry from being sent before earlier rows. Call this method when rows that earlier queries excluded no longer have to wait.
+   * Makes the next query start at the first position, and also resets {@link #reached}. The relay
+   * checks {@link #hasReached} before it retries a parked event, so the reset keeps the retry from
+   * being sent before earlier rows. Call this method when rows that earlier queries excluded no
+   * longer have to wait.
    */
   void rescan() {
     rewind();

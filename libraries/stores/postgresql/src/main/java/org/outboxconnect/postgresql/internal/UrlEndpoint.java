@@ -28,7 +28,10 @@ final class UrlEndpoint implements Endpoint {
     }
   }
 
-  /** Supplies the current {@link Login}. The supplier is called for each new connection, because the password can be changed while the relay runs. */
+  /**
+   * Supplies the current {@link Login}. The supplier is called for each new connection, because the
+   * password can be changed while the relay runs.
+   */
   private final Supplier<Login> logins;
 
   private final String instance;

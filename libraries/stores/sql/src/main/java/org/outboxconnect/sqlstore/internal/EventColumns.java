@@ -29,14 +29,19 @@ record EventColumns(Table outbox, long maxBytes) {
     return "CASE WHEN %s <= %s THEN %s END".formatted(sql.dialect().bytesOf(column), bytes, column);
   }
 
-  /** Returns the part of a query that follows FROM, including a WHERE clause. It selects the unpublished rows through the index that orders them by the column {@code position}. */
+  /**
+   * Returns the part of a query that follows FROM, including a WHERE clause. It selects the
+   * unpublished rows through the index that orders them by the column {@code position}.
+   */
   String unpublished(Sql sql) {
     return sql.dialect().usingIndex(outbox.toString(), outbox.with("unpublished").name())
         + " WHERE published_at IS NULL";
   }
 
   /**
-   * Returns an SQL condition that matches the column {@code position} of these events. If all positions are consecutive, the condition uses BETWEEN, which costs the database less than an IN list.
+   * Returns an SQL condition that matches the column {@code position} of these events. If all
+   * positions are consecutive, the condition uses BETWEEN, which costs the database less than an IN
+   * list.
    */
   static String positionsOf(List<Event> events) {
     List<Long> positions = events.stream().map(Event::position).sorted().distinct().toList();

@@ -19,17 +19,23 @@ import org.outboxconnect.relay.store.StoreSettings;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 
-/** Reads batches of events for the polling relay. A {@link Scan} chooses the events. This class then loads their content, such as payloads and headers, until the batch reaches its size limit. */
+/**
+ * Reads batches of events for the polling relay. A {@link Scan} chooses the events. This class then
+ * loads their content, such as payloads and headers, until the batch reaches its size limit.
+ */
 final class EventReader {
 
   /**
-   * An event's size and its row. A query in {@link #load} measures every event, but loads only the events up to a given size. The row is null if the event is larger than that size. For the first query of a batch, that size is at most the batch's size limit divided by the number of events.
+   * An event's size and its row. A query in {@link #load} measures every event, but loads only the
+   * events up to a given size. The row is null if the event is larger than that size. For the first
+   * query of a batch, that size is at most the batch's size limit divided by the number of events.
    */
   private record Measured(long bytes, @Nullable EventRow row) {}
 
   /**
-   * The rows that fit into one batch. {@code covered} is the number of requested events, counted from the start of the list, that the batch accounts for. An event that has been published
-   * or deleted in the meantime has no row.
+   * The rows that fit into one batch. {@code covered} is the number of requested events, counted
+   * from the start of the list, that the batch accounts for. An event that has been published or
+   * deleted in the meantime has no row.
    */
   private record Content(List<EventRow> rows, int covered) {}
 
@@ -72,7 +78,10 @@ final class EventReader {
     cursor = Scan.START;
   }
 
-  /** Whether this reader uses a {@link LaneScan}, and its next read starts at the beginning of the table. */
+  /**
+   * Whether this reader uses a {@link LaneScan}, and its next read starts at the beginning of the
+   * table.
+   */
   boolean beginsScan() {
     return hasLanes() && cursor == Scan.START;
   }
@@ -128,7 +137,9 @@ final class EventReader {
   }
 
   /**
-   * Measures the size of each event, and loads the content of the events that have at most {@code maxBytes}. The query selects rows by the column {@code position}. This method also compares their IDs, because another event may have reused a position since the scan.
+   * Measures the size of each event, and loads the content of the events that have at most {@code
+   * maxBytes}. The query selects rows by the column {@code position}. This method also compares
+   * their IDs, because another event may have reused a position since the scan.
    */
   private Map<String, Measured> load(Sql sql, List<Event> events, long maxBytes)
       throws SQLException {

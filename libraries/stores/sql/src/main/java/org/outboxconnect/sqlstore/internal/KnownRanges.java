@@ -10,8 +10,10 @@ import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
 /**
- * Finds ranges of outbox rows that a query can skip, because the relay has already read their events and is still sending them. Each range is a long run of consecutive values of the column {@code position}. During a backlog, a read that skips these ranges examines
- * only a quarter as many rows.
+ * Finds ranges of outbox rows that a query can skip, because the relay has already read their
+ * events and is still sending them. Each range is a long run of consecutive values of the column
+ * {@code position}. During a backlog, a read that skips these ranges examines only a quarter as
+ * many rows.
  */
 final class KnownRanges {
 
@@ -54,7 +56,9 @@ final class KnownRanges {
   }
 
   /**
-   * Whether the first and last event of each range still have their positions. If they do not, new events may have reused the positions, for example after a TRUNCATE, and a query that excluded the ranges may have missed those new events. Call this method after that query.
+   * Whether the first and last event of each range still have their positions. If they do not, new
+   * events may have reused the positions, for example after a TRUNCATE, and a query that excluded
+   * the ranges may have missed those new events. Call this method after that query.
    */
   boolean stillExist(Sql sql, Table outbox) throws SQLException {
     return ends.isEmpty()

@@ -19,14 +19,24 @@ import org.outboxconnect.sql.internal.Table;
  * column {@code lane}. Each bucket has two lanes: one for its <i>held</i> events, which have to
  * wait, and one for its other unpublished events.
  *
- * <p>A row's <i>position</i> is the number that the database assigns to it on insert. The <i>cursor</i> is the position up to which earlier scans have read. A scan reads events with two statements. The first statement reads a <i>window</i>, which is a range of positions just above the cursor, including held events. The second statement reads the events at or below the cursor that are not held. It finds events whose transactions committed late, and events that an operator has asked to publish again. This order of the statements preserves the order within an aggregate. If the first statement sees an event, the earlier events of that aggregate have committed, so the second statement sees those that lie before the window.
+ * <p>A row's <i>position</i> is the number that the database assigns to it on insert. The
+ * <i>cursor</i> is the position up to which earlier scans have read. A scan reads events with two
+ * statements. The first statement reads a <i>window</i>, which is a range of positions just above
+ * the cursor, including held events. The second statement reads the events at or below the cursor
+ * that are not held. It finds events whose transactions committed late, and events that an operator
+ * has asked to publish again. This order of the statements preserves the order within an aggregate.
+ * If the first statement sees an event, the earlier events of that aggregate have committed, so the
+ * second statement sees those that lie before the window.
  */
 final class LaneScan implements Scan {
 
   /** The largest factor by which one read widens or narrows the window. */
   private static final int MAX_STEP = 8;
 
-  /** Sorts the rows in the order of the index on lane and position. If a row limit cuts off the result, the events that remain of each lane are therefore its earliest events. */
+  /**
+   * Sorts the rows in the order of the index on lane and position. If a row limit cuts off the
+   * result, the events that remain of each lane are therefore its earliest events.
+   */
   private static final String BY_LANE = " ORDER BY lane, position";
 
   private record Key(Event event, boolean isHeld) {}
@@ -36,8 +46,8 @@ final class LaneScan implements Scan {
   private final EventColumns columns;
 
   /**
-   * An estimate of how many positions a scan has to cover to find one unpublished event of this relay's buckets. The width
-   * of the window is this number times the number of wanted events.
+   * An estimate of how many positions a scan has to cover to find one unpublished event of this
+   * relay's buckets. The width of the window is this number times the number of wanted events.
    */
   private double spread = 1;
 
@@ -71,7 +81,9 @@ final class LaneScan implements Scan {
     }
     if (isCut && query.buckets().size() == StoreSession.BUCKETS) {
       // The limit has cut off a result that was sorted by lane, so the events of the first lanes
-      // would be sent ahead of the others. Repeat the query sorted by position. Later scans do not have to repeat it, because the cursor moves back to the last position that the repeated query returns, and the following windows read the remaining events.
+      // would be sent ahead of the others. Repeat the query sorted by position. Later scans do not
+      // have to repeat it, because the cursor moves back to the last position that the repeated
+      // query returns, and the following windows read the remaining events.
       late = late(sql, query, from, " ORDER BY position", limit);
       long end = late.size() < limit ? from : late.get(limit - 1).event.position();
       return choose(late, query, wanted, START, end, false);
@@ -120,10 +132,10 @@ final class LaneScan implements Scan {
   }
 
   /**
-   * Reads the unpublished events in a window of positions, without their payloads and headers. A relay that owns all buckets reads a single range of
-   * positions instead of one range in each of the 128 lanes. If most positions in that range belong
-   * to unpublished events, it reads the range directly from the table instead of through the index
-   * of unpublished rows.
+   * Reads the unpublished events in a window of positions, without their payloads and headers. A
+   * relay that owns all buckets reads a single range of positions instead of one range in each of
+   * the 128 lanes. If most positions in that range belong to unpublished events, it reads the range
+   * directly from the table instead of through the index of unpublished rows.
    */
   private List<Key> window(Sql sql, Query query, long from, long to, int limit)
       throws SQLException {

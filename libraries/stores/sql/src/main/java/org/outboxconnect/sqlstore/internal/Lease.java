@@ -42,7 +42,10 @@ final class Lease {
     this.durationMicros = duration.toMillis() * 1_000;
   }
 
-  /** Starts the lease by inserting the session's row. The session owns no buckets yet. This method first creates any missing rows of {@code <outbox>_bucket}. */
+  /**
+   * Starts the lease by inserting the session's row. The session owns no buckets yet. This method
+   * first creates any missing rows of {@code <outbox>_bucket}.
+   */
   int begin(Sql sql, String instance) throws SQLException {
     Set<Integer> missing =
         IntStream.range(0, StoreSession.BUCKETS)
@@ -93,7 +96,10 @@ final class Lease {
     return peers;
   }
 
-  /** Returns an SQL condition that is true for as long as the session's row exists, and so the session still owns its buckets. */
+  /**
+   * Returns an SQL condition that is true for as long as the session's row exists, and so the
+   * session still owns its buckets.
+   */
   String isHeld() {
     return "EXISTS (SELECT 1 FROM %s WHERE session_id = '%s')".formatted(relays, id);
   }
@@ -109,7 +115,8 @@ final class Lease {
   }
 
   /**
-   * Adds this session to the relays that divide the buckets among themselves. Returns the number of those relays, and this session's index among them. Returns empty if the session has expired.
+   * Adds this session to the relays that divide the buckets among themselves. Returns the number of
+   * those relays, and this session's index among them. Returns empty if the session has expired.
    */
   Optional<Share> share(Sql sql) throws SQLException {
     if (!isBalanced) {
@@ -127,7 +134,10 @@ final class Lease {
         : Optional.empty();
   }
 
-  /** Takes each wanted bucket that has no owner. Returns all buckets that the session owns, including those that it owned before. */
+  /**
+   * Takes each wanted bucket that has no owner. Returns all buckets that the session owns,
+   * including those that it owned before.
+   */
   Set<Integer> acquire(Sql sql, Set<Integer> wanted) throws SQLException {
     String expired = "expires_at <= " + sql.dialect().nowMicros();
     for (String other :

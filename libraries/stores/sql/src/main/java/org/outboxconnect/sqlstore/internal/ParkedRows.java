@@ -34,7 +34,10 @@ record ParkedRows(Table outbox, EventColumns columns, Lease lease) {
                 row.getString(7)));
   }
 
-  /** Inserts or updates the row of a parked event. Returns false, and changes nothing, if the relay has lost the {@link Lease} through which it owns its buckets. */
+  /**
+   * Inserts or updates the row of a parked event. Returns false, and changes nothing, if the relay
+   * has lost the {@link Lease} through which it owns its buckets.
+   */
   boolean save(Sql sql, Parked parked, String reason) throws SQLException {
     Table table = outbox.with("parked");
     List<?> values =

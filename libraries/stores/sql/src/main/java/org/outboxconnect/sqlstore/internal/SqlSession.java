@@ -52,7 +52,9 @@ final class SqlSession implements StoreSession {
     this.parked = new ParkedRows(store.table, columns, lease);
     reader.useLanes(hasLanes);
     endAbandoned();
-    // Keep the lease in store.abandoned, the set of leases that the next session must end, until begin() returns. If begin() fails because the database's reply is lost, its insert may still have created the lease.
+    // Keep the lease in store.abandoned, the set of leases that the next session must end, until
+    // begin() returns. If begin() fails because the database's reply is lost, its insert may still
+    // have created the lease.
     store.abandoned.add(lease.id);
     store.call(sql -> lease.begin(sql, store.instance));
     store.abandoned.remove(lease.id);
@@ -171,7 +173,8 @@ final class SqlSession implements StoreSession {
   }
 
   /**
-   * Updates the rows of these events. The statement matches the column {@code id} as well as the column {@code position}, because a different event can have the same position after a TRUNCATE.
+   * Updates the rows of these events. The statement matches the column {@code id} as well as the
+   * column {@code position}, because a different event can have the same position after a TRUNCATE.
    */
   private int update(Sql sql, List<Event> events, String change, String condition)
       throws SQLException {
@@ -212,7 +215,9 @@ final class SqlSession implements StoreSession {
             try {
               return first.get() + second;
             } catch (ExecutionException e) {
-              // Marking the first half has failed, so return only the count of the second half. The relay sees that the count is too low, and marks the events again with SqlSession.mark, which reports the failure if it persists.
+              // Marking the first half has failed, so return only the count of the second half. The
+              // relay sees that the count is too low, and marks the events again with
+              // SqlSession.mark, which reports the failure if it persists.
               return second;
             } catch (InterruptedException e) {
               Thread.currentThread().interrupt();

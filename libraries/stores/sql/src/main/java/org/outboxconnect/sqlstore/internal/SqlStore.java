@@ -68,9 +68,11 @@ final class SqlStore implements OutboxStore {
     Optional<Finding> rejected = call(new Rehearsal(table)::run);
     // Fail if the database has rejected a trial run of the relay's statements. The failure is
     // reported as transient, because a transient failure does not keep an application with an
-    // embedded relay from starting. The application should start, because it can still write events.
+    // embedded relay from starting. The application should start, because it can still write
+    // events.
     if (rejected.isPresent()) {
-      // Close the idle connections, so that the next attempt reconnects. If an operator corrects a global server setting, the
+      // Close the idle connections, so that the next attempt reconnects. If an operator corrects a
+      // global server setting, the
       // change applies only to new connections.
       database.close();
       throw new StoreException(StoreException.Kind.TRANSIENT, rejected.get().message(), null);
@@ -99,7 +101,8 @@ final class SqlStore implements OutboxStore {
 
   /**
    * Checks the installation on a writable server. After a switchover, a pool can have many
-   * connections to the former primary. Each attempt that finds a read-only server discards its connection, so this method tries several times to get a connection to the new primary.
+   * connections to the former primary. Each attempt that finds a read-only server discards its
+   * connection, so this method tries several times to get a connection to the new primary.
    */
   private List<Finding> checkOnPrimary(Installation installation) throws StoreException {
     for (int attempt = 1; ; attempt++) {

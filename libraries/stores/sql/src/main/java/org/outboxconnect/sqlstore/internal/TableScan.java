@@ -20,11 +20,12 @@ record TableScan(EventColumns columns) implements Scan {
   private record Pass(List<Event> events, int pages) {}
 
   /**
-   * Finds the next events. A <i>pass</i> reads the unpublished rows with one query for each page. If the first pass needs several pages, this method makes a second pass, for the following reason. If a transaction commits
-   * between the queries for two pages, the first pass misses those of its events that belong on the
-   * pages already read, and sees only its later events. A second pass sees the earlier events too.
-   * The method therefore returns only the leading events on which both passes agree, because no
-   * event is missing among them.
+   * Finds the next events. A <i>pass</i> reads the unpublished rows with one query for each page.
+   * If the first pass needs several pages, this method makes a second pass, for the following
+   * reason. If a transaction commits between the queries for two pages, the first pass misses those
+   * of its events that belong on the pages already read, and sees only its later events. A second
+   * pass sees the earlier events too. The method therefore returns only the leading events on which
+   * both passes agree, because no event is missing among them.
    */
   @Override
   public Found next(Sql sql, Query query, int wanted, long cursor) throws SQLException {

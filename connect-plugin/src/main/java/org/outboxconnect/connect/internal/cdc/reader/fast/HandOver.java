@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class HandOver implements QueueProvider<DataChangeEvent> {
 
-  /** Debezium's thread enqueues at least this many records per millisecond while it decodes a backlog. {@link #take} uses this rate to compute how long to wait for a batch to fill. */
+  /**
+   * Debezium's thread enqueues at least this many records per millisecond while it decodes a
+   * backlog. {@link #take} uses this rate to compute how long to wait for a batch to fill.
+   */
   private static final int RECORDS_PER_MILLI = 50;
 
   private final int maxRecords;
@@ -31,7 +34,9 @@ final class HandOver implements QueueProvider<DataChangeEvent> {
   private volatile boolean full;
 
   /**
-   * @param maxSize the size at which a batch is full. The size is the number of characters in strings plus the number of bytes in binary values. A batch exceeds it by at most one record.
+   * @param maxSize the size at which a batch is full. The size is the number of characters in
+   *     strings plus the number of bytes in binary values. A batch exceeds it by at most one
+   *     record.
    */
   HandOver(int maxRecords, long maxSize) {
     this.maxRecords = maxRecords;
@@ -72,7 +77,9 @@ final class HandOver implements QueueProvider<DataChangeEvent> {
     return value instanceof byte[] bytes ? bytes.length : 0;
   }
 
-  /** Makes the batch due, unless it is empty. Call it when the replication socket has no more data. */
+  /**
+   * Makes the batch due, unless it is empty. Call it when the replication socket has no more data.
+   */
   void release() {
     if (count > 0) {
       wake();
@@ -99,7 +106,10 @@ final class HandOver implements QueueProvider<DataChangeEvent> {
     return !full;
   }
 
-  /** Takes the batch once it is due. The result is empty if no record arrives within {@code maxMillis}. */
+  /**
+   * Takes the batch once it is due. The result is empty if no record arrives within {@code
+   * maxMillis}.
+   */
   @SuppressWarnings("WaitNotInLoop") // A spurious wakeup only makes the batch smaller.
   synchronized List<SourceRecord> take(int maxMillis) throws InterruptedException {
     if (count == 0 && !due) {

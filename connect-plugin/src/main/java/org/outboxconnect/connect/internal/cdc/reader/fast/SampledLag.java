@@ -21,7 +21,9 @@ public final class SampledLag extends PostgresSourceInfoStructMaker {
   private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
-   * Caches the Connect schemas of the struct {@code source}, so that all instances of this class use the same schema object. Debezium creates several instances. If each instance had its own schema object, Connect would have to compare those schemas field by field.
+   * Caches the Connect schemas of the struct {@code source}, so that all instances of this class
+   * use the same schema object. Debezium creates several instances. If each instance had its own
+   * schema object, Connect would have to compare those schemas field by field.
    */
   private static final Map<Schema, Schema> SCHEMAS = new ConcurrentHashMap<>();
 

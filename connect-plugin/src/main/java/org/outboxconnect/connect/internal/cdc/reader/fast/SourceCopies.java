@@ -15,9 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates the struct {@code source}, which holds the metadata of a Debezium change event. Within a transaction, the metadata of consecutive changes usually differs only in the LSN. In that case, this class copies the previous struct and replaces the LSN. Building and
- * validating a new {@code source} struct for every change takes a fifth of the time of Debezium's
- * thread.
+ * Creates the struct {@code source}, which holds the metadata of a Debezium change event. Within a
+ * transaction, the metadata of consecutive changes usually differs only in the LSN. In that case,
+ * this class copies the previous struct and replaces the LSN. Building and validating a new {@code
+ * source} struct for every change takes a fifth of the time of Debezium's thread.
  */
 final class SourceCopies {
 
@@ -84,7 +85,8 @@ final class SourceCopies {
     };
     if (!Arrays.equals(current, inputs)) {
       Struct source = original.apply(position);
-      // Debezium's field "sequence" is a string of the form ["LSN of the last commit","LSN of this change"].
+      // Debezium's field "sequence" is a string of the form ["LSN of the last commit","LSN of this
+      // change"].
       String sequence = source.getString(SourceInfo.SEQUENCE_KEY);
       sequenceStart = sequence.substring(0, sequence.indexOf(',') + 2);
       // Keep a copy of the values, because an SMT may change the returned struct.

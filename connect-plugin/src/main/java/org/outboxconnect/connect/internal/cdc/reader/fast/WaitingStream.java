@@ -26,7 +26,8 @@ final class WaitingStream implements ReplicationStream {
   }
 
   /**
-   * Processes the next message, and waits for one if necessary. Returns false if no message could be processed within {@code idleMillis}, so that Debezium can check whether it has been stopped.
+   * Processes the next message, and waits for one if necessary. Returns false if no message could
+   * be processed within {@code idleMillis}, so that Debezium can check whether it has been stopped.
    */
   @Override
   public boolean readPending(ReplicationMessageProcessor processor)

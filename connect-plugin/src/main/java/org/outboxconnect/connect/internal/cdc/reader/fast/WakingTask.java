@@ -30,8 +30,10 @@ public final class WakingTask extends PostgresConnectorTask {
    * Creates the task.
    *
    * @param maxRecords the most records in a batch
-   * @param maxSize the size at which a batch is full. Strings are measured in characters, and binary values in bytes
-   * @param idleMillis the longest time that a poll waits when there are no events. A request to stop the task can wait this long too
+   * @param maxSize the size at which a batch is full. Strings are measured in characters, and
+   *     binary values in bytes
+   * @param idleMillis the longest time that a poll waits when there are no events. A request to
+   *     stop the task can wait this long too
    */
   public WakingTask(int maxRecords, long maxSize, int idleMillis) {
     this.handOver = new HandOver(maxRecords, maxSize);
@@ -39,7 +41,9 @@ public final class WakingTask extends PostgresConnectorTask {
   }
 
   /**
-   * Registers the {@link HandOver} as the queue between Debezium's streaming thread and the task. The alternative would be to register the queue with a file in {@code META-INF/services}, but every Debezium connector in the plugin folder would load such a file.
+   * Registers the {@link HandOver} as the queue between Debezium's streaming thread and the task.
+   * The alternative would be to register the queue with a file in {@code META-INF/services}, but
+   * every Debezium connector in the plugin folder would load such a file.
    */
   @Override
   protected void registerServiceProviders(ServiceRegistry registry) {
@@ -82,7 +86,9 @@ public final class WakingTask extends PostgresConnectorTask {
   }
 
   /**
-   * Asks Debezium to confirm the stored offset to the slot, and ends the current poll. Debezium confirms the offset only at the start of the next poll, so a poll that kept waiting would delay the confirmation.
+   * Asks Debezium to confirm the stored offset to the slot, and ends the current poll. Debezium
+   * confirms the offset only at the start of the next poll, so a poll that kept waiting would delay
+   * the confirmation.
    */
   @Override
   public void commit() throws InterruptedException {

@@ -81,7 +81,10 @@ public final class DeadLetterReader {
     }
   }
 
-  /** Returns a copy of the dead letter with the topic, partition and offset that it had in its source topic. The result is empty if this consumer did not write the dead letter. */
+  /**
+   * Returns a copy of the dead letter with the topic, partition and offset that it had in its
+   * source topic. The result is empty if this consumer did not write the dead letter.
+   */
   private static Optional<ConsumerRecord<byte[], byte[]>> original(
       String consumer, ConsumerRecord<byte[], byte[]> dead) {
     String topic = header(dead, "topic");

@@ -28,7 +28,10 @@ import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.internal.RecordIds;
 
-/** Sends dead letters to the consumer's dead-letter topic. The Kafka producer is created on first use. Not thread-safe. */
+/**
+ * Sends dead letters to the consumer's dead-letter topic. The Kafka producer is created on first
+ * use. Not thread-safe.
+ */
 public final class DeadLetterTopic implements AutoCloseable {
 
   /**
@@ -55,7 +58,8 @@ public final class DeadLetterTopic implements AutoCloseable {
    * Sends the records in order, retrying while the brokers are unavailable.
    *
    * @throws InboxConsumerException if the brokers reject a record
-   * @throws Stopped if a stop is requested through {@code stop}; some of the records may have been sent
+   * @throws Stopped if a stop is requested through {@code stop}; some of the records may have been
+   *     sent
    */
   public void send(List<DeadLetter> letters, Stop stop) {
     for (int failures = 1; ; failures++) {

@@ -5,11 +5,17 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records which topic a committed offset belongs to, and how far the consumer's database had progressed when the offset was committed. A bookmark is committed as the offset's metadata. The next owner of the partition uses it to detect a recreated topic or a restored database. Kafka's tools clear
- * the metadata when an operator resets an offset.
+ * Records which topic a committed offset belongs to, and how far the consumer's database had
+ * progressed when the offset was committed. A bookmark is committed as the offset's metadata. The
+ * next owner of the partition uses it to detect a recreated topic or a restored database. Kafka's
+ * tools clear the metadata when an operator resets an offset.
  *
- * @param topic the topic that the offset belongs to; null until the brokers have reported the topic's ID
- * @param checkpoint an offset that the column {@code inbox_progress.finished_to} has durably reached, or 0 if no such offset is known. The consumer stores in that column how far it has processed the partition. If the column is later found to be lower, the database has lost transactions
+ * @param topic the topic that the offset belongs to; null until the brokers have reported the
+ *     topic's ID
+ * @param checkpoint an offset that the column {@code inbox_progress.finished_to} has durably
+ *     reached, or 0 if no such offset is known. The consumer stores in that column how far it has
+ *     processed the partition. If the column is later found to be lower, the database has lost
+ *     transactions
  */
 record Bookmark(@Nullable TopicIdentity topic, long checkpoint) {
 

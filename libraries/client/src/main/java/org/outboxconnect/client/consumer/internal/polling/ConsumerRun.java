@@ -25,7 +25,10 @@ import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.processing.Worker;
 
-/** Runs an inbox consumer from start to shutdown: it connects to Kafka, runs the {@link PollLoop}, and closes the clients. Only {@link #close} and {@link #state} are thread-safe. */
+/**
+ * Runs an inbox consumer from start to shutdown: it connects to Kafka, runs the {@link PollLoop},
+ * and closes the clients. Only {@link #close} and {@link #state} are thread-safe.
+ */
 public final class ConsumerRun {
 
   private static final Logger LOG =
@@ -34,7 +37,8 @@ public final class ConsumerRun {
   private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration RESOLVE_INTERVAL = Duration.ofSeconds(1);
 
-  // How many times to look for the dead-letter topic before it counts as missing. One check is not enough, because a broker may learn of a new topic only after its creation has been confirmed.
+  // How many times to look for the dead-letter topic before it counts as missing. One check is not
+  // enough, because a broker may learn of a new topic only after its creation has been confirmed.
   private static final int NEW_TOPIC_CHECKS = 20;
   private static final Duration NEW_TOPIC_INTERVAL = Duration.ofMillis(250);
   private static final Duration FIRST_WARNING = Duration.ofSeconds(5);
@@ -144,7 +148,8 @@ public final class ConsumerRun {
   }
 
   /**
-   * Waits for the brokers, and fails if the dead-letter topic is missing. Without this check at startup, the consumer would fail only when it sends its first dead letter.
+   * Waits for the brokers, and fails if the dead-letter topic is missing. Without this check at
+   * startup, the consumer would fail only when it sends its first dead letter.
    */
   private void requireDeadLetterTopic(
       Consumer<byte[], byte[]> consumer, TopicIdentities identities) {

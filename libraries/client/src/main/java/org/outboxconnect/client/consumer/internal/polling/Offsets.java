@@ -18,7 +18,11 @@ import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.consumer.internal.polling.Bookmark.TopicIdentity;
 import org.outboxconnect.client.consumer.internal.processing.Batch;
 
-/** Tracks and commits the offsets of the assigned partitions. For each partition, it also keeps a {@link Bookmark}, which is committed as the offset's metadata. The bookmark lets the consumer detect a recreated topic or a restored database. Not thread-safe. */
+/**
+ * Tracks and commits the offsets of the assigned partitions. For each partition, it also keeps a
+ * {@link Bookmark}, which is committed as the offset's metadata. The bookmark lets the consumer
+ * detect a recreated topic or a restored database. Not thread-safe.
+ */
 final class Offsets {
 
   private static final Logger LOG = System.getLogger(Offsets.class.getName());
@@ -38,7 +42,10 @@ final class Offsets {
     this.identities = identities;
   }
 
-  /** Reads the bookmarks of newly assigned partitions, and returns whether there were any such partitions. */
+  /**
+   * Reads the bookmarks of newly assigned partitions, and returns whether there were any such
+   * partitions.
+   */
   boolean load() {
     Set<TopicPartition> assigned = new HashSet<>(consumer.assignment());
     assigned.removeAll(bookmarks.keySet());
@@ -55,7 +62,11 @@ final class Offsets {
     return true;
   }
 
-  /** Returns the partitions whose topic has been deleted and recreated, so that the consumer's position still refers to the old topic. The caller must seek to the beginning of those partitions. */
+  /**
+   * Returns the partitions whose topic has been deleted and recreated, so that the consumer's
+   * position still refers to the old topic. The caller must seek to the beginning of those
+   * partitions.
+   */
   Set<TopicPartition> recreated() {
     Map<String, TopicIdentity> current = identities.poll();
     Set<TopicPartition> recreated = new HashSet<>();
@@ -146,7 +157,10 @@ final class Offsets {
   }
 
   /**
-   * Discards the bookmarks of newly assigned partitions, so that they are read again. With {@code group.protocol=consumer}, Kafka still lists a partition as assigned for a short time after revoking it. {@link #load} may have read the partition's bookmark during that time, and that bookmark can be stale when the partition is assigned again.
+   * Discards the bookmarks of newly assigned partitions, so that they are read again. With {@code
+   * group.protocol=consumer}, Kafka still lists a partition as assigned for a short time after
+   * revoking it. {@link #load} may have read the partition's bookmark during that time, and that
+   * bookmark can be stale when the partition is assigned again.
    */
   void assigned(Collection<TopicPartition> partitions) {
     bookmarks.keySet().removeAll(partitions);

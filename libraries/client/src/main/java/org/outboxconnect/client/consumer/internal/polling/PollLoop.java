@@ -95,7 +95,8 @@ final class PollLoop implements ConsumerRebalanceListener {
     try {
       return ofAssigned(consumer.poll(timeout));
     } catch (RetriableException | UnknownMemberIdException | StaleMemberEpochException e) {
-      // UnknownMemberIdException and StaleMemberEpochException mean that the group has removed this consumer. The next poll rejoins the group.
+      // UnknownMemberIdException and StaleMemberEpochException mean that the group has removed this
+      // consumer. The next poll rejoins the group.
       LOG.log(Level.WARNING, "Polling failed, retrying: {0}", Failures.describe(e));
       closing.pause(settings.backoff().first());
       return ConsumerRecords.empty();
@@ -105,7 +106,9 @@ final class PollLoop implements ConsumerRebalanceListener {
   /**
    * Returns the records, or none of them if some belong to a partition that this consumer has lost.
    * With {@code group.protocol=consumer}, Kafka 4.2 can return such records from the same poll that
-   * reports the loss. Because of the loss, the worker has just dropped its unprocessed records of that partition. If the newly polled records were passed on, they would be applied before those earlier records.
+   * reports the loss. Because of the loss, the worker has just dropped its unprocessed records of
+   * that partition. If the newly polled records were passed on, they would be applied before those
+   * earlier records.
    */
   private ConsumerRecords<byte[], byte[]> ofAssigned(ConsumerRecords<byte[], byte[]> records) {
     if (assigned.containsAll(records.partitions())) {
@@ -116,8 +119,9 @@ final class PollLoop implements ConsumerRebalanceListener {
   }
 
   /**
-   * Starts a batch with the polled records. If there are no records, this method may start an empty batch, in which the worker checks the database, for example for lost transactions. An empty batch is started after an assignment, periodically, and at
-   * the worker's request.
+   * Starts a batch with the polled records. If there are no records, this method may start an empty
+   * batch, in which the worker checks the database, for example for lost transactions. An empty
+   * batch is started after an assignment, periodically, and at the worker's request.
    */
   private void begin(ConsumerRecords<byte[], byte[]> records) {
     if (!verifyPositions(records)) {
@@ -136,7 +140,11 @@ final class PollLoop implements ConsumerRebalanceListener {
   }
 
   /**
-   * Reports the end offsets of the polled partitions to the worker. The worker needs them during an outage of a service that the handler calls, to know which records that outage has delayed. With the setting {@code parallelKeys}, a partition can stay paused for the whole outage, so no poll reveals its end offset. This method therefore also asks the brokers for the end offsets from time to time.
+   * Reports the end offsets of the polled partitions to the worker. The worker needs them during an
+   * outage of a service that the handler calls, to know which records that outage has delayed. With
+   * the setting {@code parallelKeys}, a partition can stay paused for the whole outage, so no poll
+   * reveals its end offset. This method therefore also asks the brokers for the end offsets from
+   * time to time.
    */
   private void noteLogEnds(Map<TopicPartition, Long> positions) {
     ifAssigned(
@@ -185,7 +193,9 @@ final class PollLoop implements ConsumerRebalanceListener {
   }
 
   /**
-   * Hands the batch to the worker, which prepares it while this thread commits the offsets of the previous batch. The worker calls the handler only after this method has called {@link Batch#release}.
+   * Hands the batch to the worker, which prepares it while this thread commits the offsets of the
+   * previous batch. The worker calls the handler only after this method has called {@link
+   * Batch#release}.
    */
   private void start(Batch batch) {
     inFlight = batch;
@@ -253,7 +263,10 @@ final class PollLoop implements ConsumerRebalanceListener {
     resume();
   }
 
-  /** Resumes the paused partitions for which the worker can accept records, and returns the timeout for the next poll. */
+  /**
+   * Resumes the paused partitions for which the worker can accept records, and returns the timeout
+   * for the next poll.
+   */
   private Duration resume() {
     Duration timeout = worker.patience().orElse(IDLE_POLL);
     for (TopicPartition partition : new HashSet<>(consumer.paused())) {
@@ -313,7 +326,8 @@ final class PollLoop implements ConsumerRebalanceListener {
       open.add(inFlight);
     }
     if (!isShutDown) {
-      // The grace period is the time for which a rebalance waits for the worker. Running handlers get four fifths of it, because the rest is needed to record the progress of the partitions.
+      // The grace period is the time for which a rebalance waits for the worker. Running handlers
+      // get four fifths of it, because the rest is needed to record the progress of the partitions.
       Duration patience = settings.kafka().handlerGracePeriod().multipliedBy(4).dividedBy(5);
       worker.handOver(partitions, patience).ifPresent(open::add);
     }
@@ -338,7 +352,8 @@ final class PollLoop implements ConsumerRebalanceListener {
   @Override
   public void onPartitionsLost(Collection<TopicPartition> partitions) {
     if (inFlight != null && inFlight.touches(partitions)) {
-      // Stop the worker, so that it does not retry the records of the lost partitions. The partitions' new owner makes and counts its own attempts.
+      // Stop the worker, so that it does not retry the records of the lost partitions. The
+      // partitions' new owner makes and counts its own attempts.
       worker.stop();
     }
     forget(partitions);
@@ -363,7 +378,10 @@ final class PollLoop implements ConsumerRebalanceListener {
     worker.forget(partitions);
   }
 
-  /** Waits for the open transactions or cancels them, then commits the offsets of the processed records. */
+  /**
+   * Waits for the open transactions or cancels them, then commits the offsets of the processed
+   * records.
+   */
   void shutDown() {
     isShutDown = true;
     List<Batch> open = new ArrayList<>();

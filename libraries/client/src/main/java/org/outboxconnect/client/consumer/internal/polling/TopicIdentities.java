@@ -22,7 +22,11 @@ import org.outboxconnect.client.consumer.internal.KafkaSettings;
 import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.polling.Bookmark.TopicIdentity;
 
-/** Periodically asks the brokers for the IDs of the consumer's topics, so that the consumer can detect a topic that was deleted and recreated. This class uses an admin client, because Kafka's consumer API does not expose topic IDs. Not thread-safe. */
+/**
+ * Periodically asks the brokers for the IDs of the consumer's topics, so that the consumer can
+ * detect a topic that was deleted and recreated. This class uses an admin client, because Kafka's
+ * consumer API does not expose topic IDs. Not thread-safe.
+ */
 final class TopicIdentities implements AutoCloseable {
 
   private static final Logger LOG = System.getLogger(TopicIdentities.class.getName());
@@ -30,7 +34,9 @@ final class TopicIdentities implements AutoCloseable {
   private static final Duration MAX_WAIT = Duration.ofMillis(250);
 
   /**
-   * How long to wait for the brokers' first answer after partitions have been assigned. This wait is longer than {@link #MAX_WAIT}, because until that answer arrives, the consumer cannot verify that the offsets it uses or commits belong to the current topic.
+   * How long to wait for the brokers' first answer after partitions have been assigned. This wait
+   * is longer than {@link #MAX_WAIT}, because until that answer arrives, the consumer cannot verify
+   * that the offsets it uses or commits belong to the current topic.
    */
   private static final Duration FIRST_WAIT = Duration.ofSeconds(5);
 
@@ -75,8 +81,10 @@ final class TopicIdentities implements AutoCloseable {
   }
 
   /**
-   * Returns the identity of each topic by name, if the brokers have answered since the last call. Returns an empty map if they have not. This method sends a new request when one is due. It waits only briefly after sending
-   * a request, so that unavailable brokers do not block the poll loop.
+   * Returns the identity of each topic by name, if the brokers have answered since the last call.
+   * Returns an empty map if they have not. This method sends a new request when one is due. It
+   * waits only briefly after sending a request, so that unavailable brokers do not block the poll
+   * loop.
    */
   Map<String, TopicIdentity> poll() {
     long waitNanos = 0;
@@ -118,7 +126,10 @@ final class TopicIdentities implements AutoCloseable {
     missing = absent;
   }
 
-  /** Returns the topics that the brokers' last answer lacked, because they do not exist or may not be described. Any thread may call this. */
+  /**
+   * Returns the topics that the brokers' last answer lacked, because they do not exist or may not
+   * be described. Any thread may call this.
+   */
   Set<String> missing() {
     return missing;
   }

@@ -27,8 +27,10 @@ import org.outboxconnect.client.consumer.internal.Received;
  * The records of one poll and their progress. The {@link Worker} writes the progress and the
  * polling thread reads it. No offset is committed for a partition until the worker has reported its
  * progress. A record is <em>settled</em> once it needs no more processing, for example because it
- * was applied or dead-lettered. The consumer stores how far it has processed each partition in the column {@code inbox_progress.finished_to}. A partition's <em>checkpoint</em> is an offset that this column is known to have reached. A lower value in that column shows
- * that the database has lost transactions.
+ * was applied or dead-lettered. The consumer stores how far it has processed each partition in the
+ * column {@code inbox_progress.finished_to}. A partition's <em>checkpoint</em> is an offset that
+ * this column is known to have reached. A lower value in that column shows that the database has
+ * lost transactions.
  */
 public final class Batch {
 
@@ -41,7 +43,10 @@ public final class Batch {
   private final Set<TopicPartition> revoked = ConcurrentHashMap.newKeySet();
   private final Map<TopicPartition, Commit> commits = new ConcurrentHashMap<>();
 
-  /** The partitions that have to be read again, each with the offset of its first unprocessed record. */
+  /**
+   * The partitions that have to be read again, each with the offset of its first unprocessed
+   * record.
+   */
   private final Map<TopicPartition, Long> unread = new ConcurrentHashMap<>();
 
   private final CompletableFuture<Boolean> released = new CompletableFuture<>();
@@ -49,7 +54,8 @@ public final class Batch {
   private volatile @Nullable Throwable failure;
 
   /**
-   * The offset that may be committed to Kafka for a partition, and the checkpoint that is committed with it.
+   * The offset that may be committed to Kafka for a partition, and the checkpoint that is committed
+   * with it.
    *
    * @param checkpoint the lowest {@code finished_to} that the database can have if it has lost
    *     nothing
@@ -67,7 +73,8 @@ public final class Batch {
   /**
    * Creates the batch of one poll.
    *
-   * @param positions the consumer's position in each partition after the poll. A position can be more than one past the last record, because it skips Kafka's transaction markers
+   * @param positions the consumer's position in each partition after the poll. A position can be
+   *     more than one past the last record, because it skips Kafka's transaction markers
    * @param checkpoints the checkpoint of every assigned partition
    * @param mirrored the partitions whose checkpoint was committed in another Kafka cluster, from
    *     which the topic has been mirrored
@@ -100,7 +107,10 @@ public final class Batch {
     return ranges;
   }
 
-  /** Returns the offset range of the batch's records for every assigned partition. A partition without records has an empty range. */
+  /**
+   * Returns the offset range of the batch's records for every assigned partition. A partition
+   * without records has an empty range.
+   */
   Map<TopicPartition, Range> assignedRanges() {
     Map<TopicPartition, Range> all = new HashMap<>(ranges);
     checkpoints.keySet().forEach(partition -> all.putIfAbsent(partition, new Range(0, 0)));
@@ -120,13 +130,18 @@ public final class Batch {
   }
 
   /**
-   * Returns the checkpoint of a partition whose topic has been mirrored from another Kafka cluster. The value is an offset in that other cluster. Returns null if the partition's checkpoint was committed in this cluster.
+   * Returns the checkpoint of a partition whose topic has been mirrored from another Kafka cluster.
+   * The value is an offset in that other cluster. Returns null if the partition's checkpoint was
+   * committed in this cluster.
    */
   @Nullable Long mirroredCheckpoint(TopicPartition partition) {
     return mirroredCheckpoints.get(partition);
   }
 
-  /** Asks for a partition to be read again from this offset. An empty offset means the partition's beginning. */
+  /**
+   * Asks for a partition to be read again from this offset. An empty offset means the partition's
+   * beginning.
+   */
   void rewind(TopicPartition partition, OptionalLong offset) {
     rewinds.put(partition, offset);
   }
@@ -138,7 +153,10 @@ public final class Batch {
 
   /**
    * Lets the handler run. The polling thread calls this once the commit of the previous batch's
-   * offsets has succeeded or failed. The handler must wait because each batch marks its offsets as in flight in {@code inbox_progress}, which shows after a crash which records were being processed. If the handler crashed the process before that commit, the restarted consumer would begin with the previous batch, and would overwrite this batch's mark.
+   * offsets has succeeded or failed. The handler must wait because each batch marks its offsets as
+   * in flight in {@code inbox_progress}, which shows after a crash which records were being
+   * processed. If the handler crashed the process before that commit, the restarted consumer would
+   * begin with the previous batch, and would overwrite this batch's mark.
    */
   public void release() {
     released.complete(true);
@@ -213,7 +231,10 @@ public final class Batch {
     return partitions.stream().anyMatch(ranges::containsKey);
   }
 
-  /** Notes that these partitions are no longer assigned, so that {@link #commits}, {@link #unread} and {@link #rewinds} leave them out. */
+  /**
+   * Notes that these partitions are no longer assigned, so that {@link #commits}, {@link #unread}
+   * and {@link #rewinds} leave them out.
+   */
   public void revoke(Collection<TopicPartition> partitions) {
     revoked.addAll(partitions);
   }
@@ -222,7 +243,10 @@ public final class Batch {
     return revoked.contains(partition);
   }
 
-  /** Returns the offsets and checkpoints that may be committed, for the partitions that are still assigned. */
+  /**
+   * Returns the offsets and checkpoints that may be committed, for the partitions that are still
+   * assigned.
+   */
   public Map<TopicPartition, Commit> commits() {
     return ofAssigned(commits);
   }

@@ -29,7 +29,10 @@ import org.outboxconnect.client.consumer.internal.processing.RecordTransactions.
  */
 final class BatchProcessor implements Processor {
 
-  /** How long a database transaction may stay idle while it waits for the polling thread to commit the previous batch's offsets to Kafka. */
+  /**
+   * How long a database transaction may stay idle while it waits for the polling thread to commit
+   * the previous batch's offsets to Kafka.
+   */
   private static final Duration MAX_IDLE_IN_TRANSACTION = Duration.ofMillis(500);
 
   private final Settings settings;
@@ -131,7 +134,8 @@ final class BatchProcessor implements Processor {
   }
 
   /**
-   * Returns the records that still have to be applied or dead-lettered. It leaves out the records of partitions that are paused until a retry.
+   * Returns the records that still have to be applied or dead-lettered. It leaves out the records
+   * of partitions that are paused until a retry.
    */
   private List<Received> remaining(Begun begun, List<Received> records) {
     return records.stream()
@@ -140,7 +144,9 @@ final class BatchProcessor implements Processor {
   }
 
   /**
-   * Applies the records together, unless the payloads that must be fetched from external storage, such as S3, are too large to be in memory at the same time. In that case it applies them individually.
+   * Applies the records together, unless the payloads that must be fetched from external storage,
+   * such as S3, are too large to be in memory at the same time. In that case it applies them
+   * individually.
    */
   private void processGroup(Begun begun, List<Received> records) {
     if (settings.payloads().fitTogether(records)) {
@@ -152,7 +158,8 @@ final class BatchProcessor implements Processor {
 
   /**
    * Retries the records whose partitions were paused for a later attempt, and returns the batch's
-   * other records. If a retried record has to wait for yet another attempt, the result omits all records of its partition.
+   * other records. If a retried record has to wait for yet another attempt, the result omits all
+   * records of its partition.
    */
   private List<Received> retry(Begun begun, List<Received> resumed) {
     List<Received> rest = new ArrayList<>(begun.records());
@@ -180,7 +187,11 @@ final class BatchProcessor implements Processor {
     return ends;
   }
 
-  /** Processes each record in its own transaction, although the records were meant to share one. If the processing is stopped or fails fatally, this method removes the in-flight marks, so that the interruption does not look like a crash. */
+  /**
+   * Processes each record in its own transaction, although the records were meant to share one. If
+   * the processing is stopped or fails fatally, this method removes the in-flight marks, so that
+   * the interruption does not look like a crash.
+   */
   private void processSeparated(Begun begun, List<Received> records) {
     try {
       processIndividually(begun, records, Counting.ON_FAILURE);
@@ -277,7 +288,10 @@ final class BatchProcessor implements Processor {
   private boolean processOne(Begun begun, Received record, Counting counting) {
     begun.batch().awaitRelease();
     stop.check();
-    // Count an earlier crash as a failed attempt of this record, if the in-flight mark that the crash left covers only this record. With TransactionPer.RECORD, such a mark is not used as evidence. In that mode the mark shrinks with every commit, so at the end of every batch it covers only the last record.
+    // Count an earlier crash as a failed attempt of this record, if the in-flight mark that the
+    // crash left covers only this record. With TransactionPer.RECORD, such a mark is not used as
+    // evidence. In that mode the mark shrinks with every commit, so at the end of every batch it
+    // covers only the last record.
     boolean crashedAlone =
         settings.transactionPer() == TransactionPer.BATCH
             && begun.previous().stream().anyMatch(row -> row.isOnly(record));

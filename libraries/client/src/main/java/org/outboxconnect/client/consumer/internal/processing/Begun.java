@@ -20,12 +20,15 @@ import org.outboxconnect.client.internal.InboxDefect;
 import org.outboxconnect.client.internal.TestResets;
 
 /**
- * A batch whose processing has begun. It holds the batch's records, and what two tables contained about them at that moment. The table {@code inbox_progress} stores how far each partition has been processed, and {@code inbox_parked} lists the dead letters.
+ * A batch whose processing has begun. It holds the batch's records, and what two tables contained
+ * about them at that moment. The table {@code inbox_progress} stores how far each partition has
+ * been processed, and {@code inbox_parked} lists the dead letters.
  */
 record Begun(Batch batch, List<Received> records, List<Progress> previous, ParkedRecords parked) {
 
   /**
-   * Marks the offset ranges in {@code inbox_progress} as in flight, checks that the database has not lost transactions, and looks up the dead letters that affect the records.
+   * Marks the offset ranges in {@code inbox_progress} as in flight, checks that the database has
+   * not lost transactions, and looks up the dead letters that affect the records.
    *
    * @throws Restored if the database has lost transactions; the batch then lists the partitions
    *     that must be read again
@@ -68,7 +71,10 @@ record Begun(Batch batch, List<Received> records, List<Progress> previous, Parke
     List<Progress> behind = new ArrayList<>();
     for (Progress row : previous) {
       Long mirrored = batch.mirroredCheckpoint(row.partition());
-      // A partition is behind if its progress is below its checkpoint, with one exception. A topic that was mirrored from another Kafka cluster under a new name has no row in inbox_progress yet (run() is null). Its partition is not behind if the row under the old name has reached the checkpoint.
+      // A partition is behind if its progress is below its checkpoint, with one exception. A topic
+      // that was mirrored from another Kafka cluster under a new name has no row in inbox_progress
+      // yet (run() is null). Its partition is not behind if the row under the old name has reached
+      // the checkpoint.
       if (row.unfinished().first() < batch.checkpoint(row.partition())
           && !(row.run() == null
               && mirrored != null
@@ -99,7 +105,10 @@ record Begun(Batch batch, List<Received> records, List<Progress> previous, Parke
     return !parked.isEmpty() || records.stream().anyMatch(Received.Unreadable.class::isInstance);
   }
 
-  /** Whether the database has any dead letter. Only then does the consumer need to check whether an operator has requested a redrive. */
+  /**
+   * Whether the database has any dead letter. Only then does the consumer need to check whether an
+   * operator has requested a redrive.
+   */
   boolean anyParked() {
     return previous.stream().anyMatch(Progress::anyParked);
   }

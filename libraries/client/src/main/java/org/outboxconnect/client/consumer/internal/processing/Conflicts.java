@@ -8,7 +8,8 @@ import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.consumer.internal.Settings;
 
 /**
- * Logs a consumer's deadlocks and serialization failures. A single conflict of this kind is normal, so a warning is logged only for repeated conflicts, and at most once a minute. Thread-safe.
+ * Logs a consumer's deadlocks and serialization failures. A single conflict of this kind is normal,
+ * so a warning is logged only for repeated conflicts, and at most once a minute. Thread-safe.
  */
 final class Conflicts {
 

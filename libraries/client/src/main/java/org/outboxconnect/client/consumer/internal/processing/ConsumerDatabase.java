@@ -26,7 +26,9 @@ import org.outboxconnect.contract.internal.tracing.JavaAgent;
 import org.outboxconnect.contract.internal.tracing.Scope;
 
 /**
- * Runs the transactions of an inbox consumer, and retries them after transient failures for as long as it takes. A transaction either calls the application's message handler, or does <em>bookkeeping</em>, which means that it runs only the consumer's own statements. Only {@link
+ * Runs the transactions of an inbox consumer, and retries them after transient failures for as long
+ * as it takes. A transaction either calls the application's message handler, or does
+ * <em>bookkeeping</em>, which means that it runs only the consumer's own statements. Only {@link
  * #cancel} and {@link #abort} are thread-safe.
  */
 final class ConsumerDatabase {
@@ -77,13 +79,18 @@ final class ConsumerDatabase {
   }
 
   /**
-   * Returns the {@link HandlerClock} that times the handler's calls in this object's transactions. Call the handler through that clock, so that a call that hangs can be ended together with its transaction.
+   * Returns the {@link HandlerClock} that times the handler's calls in this object's transactions.
+   * Call the handler through that clock, so that a call that hangs can be ended together with its
+   * transaction.
    */
   HandlerClock clock() {
     return clock;
   }
 
-  /** Statements without a result. They may run several times, because a transaction that fails is retried. */
+  /**
+   * Statements without a result. They may run several times, because a transaction that fails is
+   * retried.
+   */
   @FunctionalInterface
   interface Write {
     void on(Tables tables) throws SQLException;
@@ -126,7 +133,10 @@ final class ConsumerDatabase {
     untraced = Scope.NONE;
   }
 
-  /** Gives access to the consumer's tables through this connection. Work that calls the handler needs this method, because it receives only the connection. */
+  /**
+   * Gives access to the consumer's tables through this connection. Work that calls the handler
+   * needs this method, because it receives only the connection.
+   */
   Tables tablesOn(Connection connection) throws SQLException {
     return tables.on(connection);
   }
@@ -150,7 +160,11 @@ final class ConsumerDatabase {
     execute(write, Purpose.BOOKKEEPING);
   }
 
-  /** Runs bookkeeping statements while the application's {@code MessageContext} may have selected a tenant's database. Unlike {@link #execute(Write)}, this method fails instead of retrying if that database no longer exists. */
+  /**
+   * Runs bookkeeping statements while the application's {@code MessageContext} may have selected a
+   * tenant's database. Unlike {@link #execute(Write)}, this method fails instead of retrying if
+   * that database no longer exists.
+   */
   void executeInContext(Write write) {
     execute(write, Purpose.TENANT_BOOKKEEPING);
   }

@@ -8,11 +8,15 @@ import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
 
-/** Holds the context that the application's {@link MessageContext} has set on the current thread for one message, such as a tenant. Closing this scope removes the context. */
+/**
+ * Holds the context that the application's {@link MessageContext} has set on the current thread for
+ * one message, such as a tenant. Closing this scope removes the context.
+ */
 record ContextScope(@Nullable AutoCloseable context) implements AutoCloseable {
 
   /**
-   * Opens the context for the records of one transaction. Only the first record is used, because a consumer that has a {@link MessageContext} puts at most one record into each transaction.
+   * Opens the context for the records of one transaction. Only the first record is used, because a
+   * consumer that has a {@link MessageContext} puts at most one record into each transaction.
    */
   static ContextScope open(Settings settings, List<Received.WithMessage> records)
       throws HandlerFailure {

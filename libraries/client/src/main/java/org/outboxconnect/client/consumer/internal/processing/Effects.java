@@ -19,12 +19,18 @@ import org.outboxconnect.client.internal.TruncatedIds;
 /** Records messages in the inbox and calls the handler for the new ones. */
 record Effects(Settings settings, Settings.Handler handler) {
 
-  /** A callback that runs after the message IDs have been inserted into the inbox, and before the handler is called. It does not run if all records are duplicates. */
+  /**
+   * A callback that runs after the message IDs have been inserted into the inbox, and before the
+   * handler is called. It does not run if all records are duplicates.
+   */
   @FunctionalInterface
   interface BeforeHandler {
     BeforeHandler NOTHING = newRecords -> {};
 
-    /** Receives the number of new records that the handler is about to get. An implementation can throw {@link Stopped} to roll the transaction back before the handler is called. */
+    /**
+     * Receives the number of new records that the handler is about to get. An implementation can
+     * throw {@link Stopped} to roll the transaction back before the handler is called.
+     */
     void run(int newRecords) throws SQLException;
   }
 
@@ -68,8 +74,10 @@ record Effects(Settings settings, Settings.Handler handler) {
   }
 
   /**
-   * Returns the IDs to record in the inbox. An operator can <em>replay</em> a past event for this consumer, which publishes the event again. The replayed record has an inbox ID that is derived from the event's ID but differs from it, so that the event is applied once more. For such a record, the
-   * event's own ID is recorded too, because the original record may never have arrived.
+   * Returns the IDs to record in the inbox. An operator can <em>replay</em> a past event for this
+   * consumer, which publishes the event again. The replayed record has an inbox ID that is derived
+   * from the event's ID but differs from it, so that the event is applied once more. For such a
+   * record, the event's own ID is recorded too, because the original record may never have arrived.
    */
   private static List<UUID> idsOf(List<Received.WithMessage> records) {
     List<UUID> ids = new ArrayList<>(records.size());
@@ -118,7 +126,9 @@ record Effects(Settings settings, Settings.Handler handler) {
   }
 
   /**
-   * Fetches the payloads that these records only refer to, because the writer has put them into a payload store such as S3. This method runs after the inbox insert, so that nothing is fetched for a duplicate. The payload of a duplicate may have expired from the payload store.
+   * Fetches the payloads that these records only refer to, because the writer has put them into a
+   * payload store such as S3. This method runs after the inbox insert, so that nothing is fetched
+   * for a duplicate. The payload of a duplicate may have expired from the payload store.
    */
   private List<Received.WithMessage> withPayloads(
       Connection connection, List<Received.WithMessage> records) throws HandlerFailure {

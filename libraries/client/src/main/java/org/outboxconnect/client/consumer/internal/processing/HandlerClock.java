@@ -11,7 +11,10 @@ import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
 
-/** Times the current call of the application's message handler, so that another thread can log a slow call and end a call that has timed out. Thread-safe. */
+/**
+ * Times the current call of the application's message handler, so that another thread can log a
+ * slow call and end a call that has timed out. Thread-safe.
+ */
 final class HandlerClock {
 
   private static final Logger LOG = System.getLogger(HandlerClock.class.getName());
@@ -20,7 +23,10 @@ final class HandlerClock {
   private final Settings settings;
   private @Nullable Call call;
 
-  /** The handler has exceeded its timeout. The stack trace is that of the handler's thread, so it shows what the handler was doing. */
+  /**
+   * The handler has exceeded its timeout. The stack trace is that of the handler's thread, so it
+   * shows what the handler was doing.
+   */
   static final class HandlerTimeoutException extends TimeoutException {
     private static final long serialVersionUID = 1L;
 
@@ -77,7 +83,10 @@ final class HandlerClock {
   }
 
   /**
-   * Checks how long the current call has been running. A slow call is logged, and is logged again each time its duration has doubled. Once the timeout has passed, this method cancels the call's statement and interrupts its thread. If the call is still running {@link #AFTER_INTERRUPT} later, this method aborts the call's connection.
+   * Checks how long the current call has been running. A slow call is logged, and is logged again
+   * each time its duration has doubled. Once the timeout has passed, this method cancels the call's
+   * statement and interrupts its thread. If the call is still running {@link #AFTER_INTERRUPT}
+   * later, this method aborts the call's connection.
    */
   synchronized void watch(Runnable cancelStatement, Runnable abortConnection) {
     Call running = call;

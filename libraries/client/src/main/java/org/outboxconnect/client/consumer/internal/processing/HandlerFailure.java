@@ -7,7 +7,10 @@ import org.outboxconnect.client.EndedTransactionException;
 import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.internal.SqlStates;
 
-/** Reports that the application's message handler threw an exception, or that the handler's transaction could not be committed. */
+/**
+ * Reports that the application's message handler threw an exception, or that the handler's
+ * transaction could not be committed.
+ */
 final class HandlerFailure extends Exception {
 
   private static final long serialVersionUID = 1L;
@@ -16,13 +19,20 @@ final class HandlerFailure extends Exception {
   /** Where a transaction with the handler has failed. */
   enum Phase {
     /**
-     * The failure occurred in the application's message filter, in its {@code MessageContext}, or in the tenant's database that this context has selected.
+     * The failure occurred in the application's message filter, in its {@code MessageContext}, or
+     * in the tenant's database that this context has selected.
      */
     BEFORE_HANDLER,
     HANDLER,
-    /** The failure occurred in the handler, after one of the handler's own SQL statements had committed the transaction. */
+    /**
+     * The failure occurred in the handler, after one of the handler's own SQL statements had
+     * committed the transaction.
+     */
     PARTLY_COMMITTED,
-    /** The commit failed, or a callback failed that the application's transaction framework runs before or after the commit. */
+    /**
+     * The commit failed, or a callback failed that the application's transaction framework runs
+     * before or after the commit.
+     */
     COMMIT
   }
 
@@ -57,7 +67,10 @@ final class HandlerFailure extends Exception {
     return cause == null ? this : cause;
   }
 
-  /** Returns why the message's payload cannot be read, or empty if this failure has another cause. A retry does not help with an unreadable payload. */
+  /**
+   * Returns why the message's payload cannot be read, or empty if this failure has another cause. A
+   * retry does not help with an unreadable payload.
+   */
   Optional<String> unreadable() {
     return Failures.unreadable(this);
   }
@@ -77,7 +90,10 @@ final class HandlerFailure extends Exception {
   }
 
   /**
-   * Whether the handler has committed or rolled back its transaction itself. A suppressed exception is one sign of that. The inbox sets a savepoint before it calls the handler, and rolls back to that savepoint after a failure. If the transaction has ended, that rollback fails, and its error is added to this exception as a suppressed exception.
+   * Whether the handler has committed or rolled back its transaction itself. A suppressed exception
+   * is one sign of that. The inbox sets a savepoint before it calls the handler, and rolls back to
+   * that savepoint after a failure. If the transaction has ended, that rollback fails, and its
+   * error is added to this exception as a suppressed exception.
    */
   boolean hasEndedTransaction() {
     return !connectionBroken

@@ -20,7 +20,10 @@ import org.outboxconnect.contract.internal.tracing.AgentSpans;
 public record HandlerSpan(String name, Map<String, Object> attributes, boolean continuesTrace) {
 
   /**
-   * If an event is at least this old, its span only links to the writer's trace instead of continuing that trace. A tracing back end waits only a limited time for further spans before it samples a trace. This age is longer than that wait, so the span of such an event would arrive too late.
+   * If an event is at least this old, its span only links to the writer's trace instead of
+   * continuing that trace. A tracing back end waits only a limited time for further spans before it
+   * samples a trace. This age is longer than that wait, so the span of such an event would arrive
+   * too late.
    */
   private static final Duration MAX_TRACE_AGE = Duration.ofMinutes(1);
 

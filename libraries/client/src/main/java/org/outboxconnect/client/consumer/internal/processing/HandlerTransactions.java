@@ -41,11 +41,17 @@ final class HandlerTransactions {
   private final List<Received.WithMessage> handled = new ArrayList<>();
 
   /**
-   * The failures of partly committed records, by inbox ID. These records shared a transaction, and an SQL statement of the handler committed that transaction too early. An entry stays until {@link #run} is called for its record alone. That call throws the stored failure instead of calling the handler again.
+   * The failures of partly committed records, by inbox ID. These records shared a transaction, and
+   * an SQL statement of the handler committed that transaction too early. An entry stays until
+   * {@link #run} is called for its record alone. That call throws the stored failure instead of
+   * calling the handler again.
    */
   private final Map<UUID, HandlerFailure> partlyCommitted = new HashMap<>();
 
-  /** The statements of a transaction. They may run several times, because a transaction that fails is retried. */
+  /**
+   * The statements of a transaction. They may run several times, because a transaction that fails
+   * is retried.
+   */
   @FunctionalInterface
   interface Body<T> {
     T on(Connection connection, boolean hasContext) throws SQLException, HandlerFailure;
@@ -93,7 +99,9 @@ final class HandlerTransactions {
         unusable = e.getCause();
       }
     }
-    // The database that the context selected is unusable. Test the inbox in the consumer's own database by checking for a random ID. If that inbox is unusable too, isRecorded throws an exception that stops the consumer.
+    // The database that the context selected is unusable. Test the inbox in the consumer's own
+    // database by checking for a random ID. If that inbox is unusable too, isRecorded throws an
+    // exception that stops the consumer.
     isRecorded(List.of(UUID.randomUUID()));
     LOG.log(
         Level.WARNING,
@@ -172,7 +180,9 @@ final class HandlerTransactions {
   }
 
   /**
-   * Whether the inbox has all of these IDs. To find out, this method inserts the IDs, and rolls back if any of them is new. It does not use a SELECT, because a SELECT would not wait for a commit that is still running.
+   * Whether the inbox has all of these IDs. To find out, this method inserts the IDs, and rolls
+   * back if any of them is new. It does not use a SELECT, because a SELECT would not wait for a
+   * commit that is still running.
    */
   private boolean isRecorded(List<UUID> ids) {
     try {

@@ -11,7 +11,9 @@ import org.outboxconnect.client.consumer.internal.Settings;
 
 /**
  * Checks that the inbox still has the rows of records that were applied while earlier records of
- * their partition were unfinished. The table {@code inbox_progress} stores the offset up to which each partition is finished. Such records do not advance that offset, so the table does not show whether a restore of the database has undone them.
+ * their partition were unfinished. The table {@code inbox_progress} stores the offset up to which
+ * each partition is finished. Such records do not advance that offset, so the table does not show
+ * whether a restore of the database has undone them.
  *
  * <p>The check inserts the IDs, and rolls back if any ID turns out to be new. It does not use a
  * SELECT, because that would fix the transaction's snapshot before the handler runs. At

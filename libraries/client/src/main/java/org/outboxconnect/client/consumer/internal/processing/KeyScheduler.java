@@ -18,18 +18,23 @@ import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.processing.PartitionWindow.Entry;
 
 /**
- * Decides which record may run, and which offset may be committed, when a consumer processes the records of different keys in parallel. It has no threads, clock or I/O, so that a simulation can test it. Not thread-safe.
+ * Decides which record may run, and which offset may be committed, when a consumer processes the
+ * records of different keys in parallel. It has no threads, clock or I/O, so that a simulation can
+ * test it. Not thread-safe.
  *
- * <p>The table {@code inbox_progress} stores the offset up to which each partition is finished. A <em>checkpoint</em> is an offset that this table is known to have reached. A record runs in one of two ways:
+ * <p>The table {@code inbox_progress} stores the offset up to which each partition is finished. A
+ * <em>checkpoint</em> is an offset that this table is known to have reached. A record runs in one
+ * of two ways:
  *
  * <ul>
  *   <li><em>Ahead</em>, as soon as the earlier records of its key have finished. Its transaction
- *       writes only its inbox row. A failure blocks the later records of its key, and does not count as an attempt. The record can
- *       then be retried ahead, so that it need not wait for the records of other keys.
+ *       writes only its inbox row. A failure blocks the later records of its key, and does not
+ *       count as an attempt. The record can then be retried ahead, so that it need not wait for the
+ *       records of other keys.
  *   <li>In a <em>turn</em>, once {@code inbox_progress} has <em>passed</em> all earlier records of
  *       its partition, which means that the partition's offset in that table is beyond them. A turn
- *       counts attempts, can create a dead letter, and advances {@code inbox_progress}. Only one turn
- *       runs at a time.
+ *       counts attempts, can create a dead letter, and advances {@code inbox_progress}. Only one
+ *       turn runs at a time.
  * </ul>
  *
  * @param <R> the type of the records, whose content the scheduler never inspects
@@ -43,7 +48,8 @@ final class KeyScheduler<R> {
   private static final int READY_PER_THREAD = 4;
 
   /**
-   * Each partition has an equal share of the memory {@link Limit}. A partition may use this fraction of its share even if the other partitions have used up the whole limit.
+   * Each partition has an equal share of the memory {@link Limit}. A partition may use this
+   * fraction of its share even if the other partitions have used up the whole limit.
    */
   private static final double RESERVE = 0.1;
 
@@ -56,7 +62,8 @@ final class KeyScheduler<R> {
   /**
    * A record that was polled.
    *
-   * @param needsTurn whether the record may run only in its turn, and not ahead. This is true if the record is unreadable or already a dead letter, or if its key has a dead letter
+   * @param needsTurn whether the record may run only in its turn, and not ahead. This is true if
+   *     the record is unreadable or already a dead letter, or if its key has a dead letter
    */
   record Arrival<R>(long offset, @Nullable String key, long bytes, boolean needsTurn, R record) {}
 
@@ -104,7 +111,8 @@ final class KeyScheduler<R> {
 
   /**
    * A sequence of {@code count} finished records of one partition, which {@code inbox_progress} may
-   * pass by advancing to the offset {@code end}. The table may advance only if its offset is still at or beyond {@code checkpoint}, and the inbox still has a row for each record in {@code rows}.
+   * pass by advancing to the offset {@code end}. The table may advance only if its offset is still
+   * at or beyond {@code checkpoint}, and the inbox still has a row for each record in {@code rows}.
    */
   record Pass<R>(PartitionWindow<R> window, int count, long end, long checkpoint, List<R> rows) {
 
@@ -120,7 +128,9 @@ final class KeyScheduler<R> {
    * @param position the next offset to read
    * @param interruptedTo the end of the range of offsets that were being processed during a crash,
    *     or 0 if there is no such range
-   * @param countedTo an offset for the consumer that gets the partition next. For the records below this offset, that consumer has to count each attempt before it calls the handler, so that a crash counts as an attempt too. The value is 0 if no record needs such counting
+   * @param countedTo an offset for the consumer that gets the partition next. For the records below
+   *     this offset, that consumer has to count each attempt before it calls the handler, so that a
+   *     crash counts as an attempt too. The value is 0 if no record needs such counting
    */
   record Standing(
       long committable, long checkpoint, long position, long interruptedTo, long countedTo) {}
@@ -129,7 +139,9 @@ final class KeyScheduler<R> {
   private final Limit limit;
 
   /**
-   * The records of each partition that has been opened with {@link #open}. A partition moves to the end of this map when one of its records starts, so that all partitions get their share of the threads.
+   * The records of each partition that has been opened with {@link #open}. A partition moves to the
+   * end of this map when one of its records starts, so that all partitions get their share of the
+   * threads.
    */
   private final Map<TopicPartition, PartitionWindow<R>> windows = new LinkedHashMap<>();
 
@@ -139,7 +151,9 @@ final class KeyScheduler<R> {
   private int runningRetries;
 
   /**
-   * How many retries may run ahead at once. Each successful retry adds one, and each failed retry halves the number. So retries use one thread while a service that the handler calls is down, and can use all threads soon after that service has recovered.
+   * How many retries may run ahead at once. Each successful retry adds one, and each failed retry
+   * halves the number. So retries use one thread while a service that the handler calls is down,
+   * and can use all threads soon after that service has recovered.
    */
   private int maxRetries = 1;
 
@@ -147,7 +161,8 @@ final class KeyScheduler<R> {
 
   /**
    * The time until which new records take priority over retries. After a retry has failed, new
-   * records have priority for as long as that retry took, so that slow failures cannot occupy a thread that the records of other keys need.
+   * records have priority for as long as that retry took, so that slow failures cannot occupy a
+   * thread that the records of other keys need.
    */
   private long retriesYieldUntil = Long.MIN_VALUE;
 
@@ -176,7 +191,10 @@ final class KeyScheduler<R> {
     return partitions.stream().anyMatch(draining::contains);
   }
 
-  /** Drops the records of these partitions. If one of these records is still running, its result is ignored. */
+  /**
+   * Drops the records of these partitions. If one of these records is still running, its result is
+   * ignored.
+   */
   void close(Collection<TopicPartition> partitions) {
     windows.keySet().removeAll(partitions);
   }
@@ -218,7 +236,10 @@ final class KeyScheduler<R> {
             && !window.isBehindInterrupted(window.position()));
   }
 
-  /** Whether a partition has used up its share of the {@link Limit}, while its unfinished record with the lowest offset waits for a turn. */
+  /**
+   * Whether a partition has used up its share of the {@link Limit}, while its unfinished record
+   * with the lowest offset waits for a turn.
+   */
   boolean isFullBehindWaitingRecord(TopicPartition partition) {
     PartitionWindow<R> window = windows.get(partition);
     return window != null && window.isBlocked() && !isBelow(window, 0.9);
@@ -246,7 +267,8 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Prepares for the records of a poll. Call this method before querying the database for dead letters that affect those records, and call {@link #add} after the query.
+   * Prepares for the records of a poll. Call this method before querying the database for dead
+   * letters that affect those records, and call {@link #add} after the query.
    */
   void beginLookup(int assignedPartitions) {
     assigned = Math.max(1, assignedPartitions);
@@ -254,7 +276,8 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Adds as many polled records of an open partition as fit into its share of the {@link Limit}, and returns the next offset to read.
+   * Adds as many polled records of an open partition as fit into its share of the {@link Limit},
+   * and returns the next offset to read.
    *
    * @param position the consumer's position after these records
    */
@@ -373,7 +396,10 @@ final class KeyScheduler<R> {
     task.window.block(task.entry);
   }
 
-  /** Like {@link #failed}, but the record runs ahead again after the backoff, unless its turn comes first. */
+  /**
+   * Like {@link #failed}, but the record runs ahead again after the backoff, unless its turn comes
+   * first.
+   */
   void failedForNow(Task<R> task, long now, long backoff) {
     releaseFailed(task.mode, now);
     task.window.blockUntil(task.entry, now + backoff);
@@ -424,7 +450,8 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Returns the finished records that {@code inbox_progress} may pass now. The caller must finish processing the returned list before it processes the result of another call.
+   * Returns the finished records that {@code inbox_progress} may pass now. The caller must finish
+   * processing the returned list before it processes the result of another call.
    */
   List<Pass<R>> passes() {
     List<Pass<R>> passes = new ArrayList<>();

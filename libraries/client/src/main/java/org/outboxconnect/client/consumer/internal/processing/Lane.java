@@ -17,11 +17,15 @@ import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
 
 /**
- * Holds the objects that one thread needs to run the tasks of a {@link KeyScheduler}. A lane runs one task at a time.
- * A task processes one record, either <em>ahead</em>, while earlier records of its partition may be
- * unfinished, or in its <em>turn</em>, when they have all finished. The table {@code inbox_progress} stores the offset up to which each partition is finished. A task's <em>checkpoint</em> is an offset that this table has already reached, and its <em>predecessors</em> are
- * earlier records of the same key. The lane checks that the table is still at or beyond the checkpoint, and that the inbox still has the predecessors' rows. If either check fails, a restore of the database has undone earlier work. Other
- * threads may use only {@link #stop}, {@link #database} and {@link #thread}.
+ * Holds the objects that one thread needs to run the tasks of a {@link KeyScheduler}. A lane runs
+ * one task at a time. A task processes one record, either <em>ahead</em>, while earlier records of
+ * its partition may be unfinished, or in its <em>turn</em>, when they have all finished. The table
+ * {@code inbox_progress} stores the offset up to which each partition is finished. A task's
+ * <em>checkpoint</em> is an offset that this table has already reached, and its
+ * <em>predecessors</em> are earlier records of the same key. The lane checks that the table is
+ * still at or beyond the checkpoint, and that the inbox still has the predecessors' rows. If either
+ * check fails, a restore of the database has undone earlier work. Other threads may use only {@link
+ * #stop}, {@link #database} and {@link #thread}.
  */
 final class Lane {
 
@@ -60,7 +64,11 @@ final class Lane {
   KeyScheduler.Outcome runAhead(Task<Pending> task) throws HandlerFailure {
     stop.check();
     if (shared.settings().context() != null) {
-      // Check the checkpoint in a separate transaction, because the application's MessageContext may direct the record's transaction to a tenant's database. The record's transaction recognizes the consumer's own database by the consumer's row in inbox_progress. A restore can undo that row, so the transaction could mistake the restored database for a tenant's, and skip the check.
+      // Check the checkpoint in a separate transaction, because the application's MessageContext
+      // may direct the record's transaction to a tenant's database. The record's transaction
+      // recognizes the consumer's own database by the consumer's row in inbox_progress. A restore
+      // can undo that row, so the transaction could mistake the restored database for a tenant's,
+      // and skip the check.
       database.execute(tables -> requireCheckpoint(tables, task));
     }
     try {
@@ -70,7 +78,8 @@ final class Lane {
         throw missing;
       }
       // A predecessor's row may be missing only because it is in another tenant's database: the
-      // same key can belong to several tenants. So look for each predecessor's row in the database that the MessageContext selects for that predecessor.
+      // same key can belong to several tenants. So look for each predecessor's row in the database
+      // that the MessageContext selects for that predecessor.
       rows.requireInContexts(task.predecessors());
       return apply(task, List.of());
     }
@@ -112,7 +121,10 @@ final class Lane {
     }
 
     /**
-     * Checks the inbox rows of the predecessors that have the same ID as this record. The IDs are the same if this record is a duplicate of a predecessor, or a replay of it that an operator has requested. Such a record inserts the predecessor's ID into the inbox itself, so a check after that insert would not notice that the row was missing.
+     * Checks the inbox rows of the predecessors that have the same ID as this record. The IDs are
+     * the same if this record is a duplicate of a predecessor, or a replay of it that an operator
+     * has requested. Such a record inserts the predecessor's ID into the inbox itself, so a check
+     * after that insert would not notice that the row was missing.
      */
     @Override
     public void checkBeforeInsert(Connection connection) throws SQLException {
@@ -130,8 +142,8 @@ final class Lane {
   }
 
   /**
-   * Runs a record's turn: applies or dead-letters the first unfinished record of a partition, and advances {@code inbox_progress}.
-   * Returns whether the record is a dead letter.
+   * Runs a record's turn: applies or dead-letters the first unfinished record of a partition, and
+   * advances {@code inbox_progress}. Returns whether the record is a dead letter.
    *
    * @throws Pauses.Postponed if the record has to wait for a service that is down, or for its next
    *     attempt

@@ -25,9 +25,9 @@ import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
 import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Task;
 
 /**
- * Runs the tasks of a {@link KeyScheduler} on a pool of threads, and reports their results to that scheduler.
- * Each running task uses one {@link Lane}, which holds what its thread needs. A record runs either
- * <em>ahead</em>, while earlier records of its partition may be unfinished, or in its
+ * Runs the tasks of a {@link KeyScheduler} on a pool of threads, and reports their results to that
+ * scheduler. Each running task uses one {@link Lane}, which holds what its thread needs. A record
+ * runs either <em>ahead</em>, while earlier records of its partition may be unfinished, or in its
  * <em>turn</em>, when they have all finished. Only one turn or redrive runs at a time. Thread-safe:
  * this object's lock guards the scheduler, and is never held during I/O.
  */
@@ -82,7 +82,10 @@ final class Lanes {
     return question.apply(scheduler);
   }
 
-  /** Changes the scheduler's state under this object's lock, and then starts every task that may run. */
+  /**
+   * Changes the scheduler's state under this object's lock, and then starts every task that may
+   * run.
+   */
   synchronized void change(java.util.function.Consumer<KeyScheduler<Pending>> change) {
     change.accept(scheduler);
     dispatch();
@@ -106,7 +109,10 @@ final class Lanes {
     notifyAll();
   }
 
-  /** Waits until no task of these partitions is running. The wait also ends when the partitions are revoked, or when the deadline has passed. */
+  /**
+   * Waits until no task of these partitions is running. The wait also ends when the partitions are
+   * revoked, or when the deadline has passed.
+   */
   synchronized void awaitIdle(Collection<TopicPartition> partitions, long deadline) {
     try {
       while (!isClosed
@@ -133,8 +139,8 @@ final class Lanes {
   }
 
   /**
-   * Whether a task has found that the database has lost committed transactions, as it does in a restore or a failover. No task starts while this is
-   * true.
+   * Whether a task has found that the database has lost committed transactions, as it does in a
+   * restore or a failover. No task starts while this is true.
    */
   synchronized boolean isRestored() {
     return isRestored;
@@ -206,7 +212,8 @@ final class Lanes {
       idle.push(lane);
     }
     if (failure instanceof Restored) {
-      // The task has found that the database has lost transactions. Ignore that if the lane was asked to stop, because the task's partition is then read again anyway.
+      // The task has found that the database has lost transactions. Ignore that if the lane was
+      // asked to stop, because the task's partition is then read again anyway.
       isRestored |= !lane.stop.isRequested();
     } else if (failure != null && !(failure instanceof Stopped) && fatal == null) {
       fatal = failure;
@@ -221,7 +228,9 @@ final class Lanes {
     try {
       KeyScheduler.Outcome outcome = lane.runAhead(task);
       return () -> {
-        // Outages tracks how long each partition has waited for a service that the handler needs. Only the partition's unfinished record with the lowest offset can start such a wait, so only the success of that record ends the wait.
+        // Outages tracks how long each partition has waited for a service that the handler needs.
+        // Only the partition's unfinished record with the lowest offset can start such a wait, so
+        // only the success of that record ends the wait.
         if (outcome != KeyScheduler.Outcome.FILTERED && scheduler.isLowestUnfinished(task)) {
           shared.outages().succeeded(List.of(pending.readable()));
         }
@@ -234,7 +243,9 @@ final class Lanes {
 
   private Runnable afterFailure(Task<Pending> task, HandlerFailure failure) {
     Pending pending = task.record();
-    // The failure must be logged, and the application's failure policy must decide whether to retry. If this is the partition's lowest unfinished record, its turn comes next and does both. For any other record, this method does both.
+    // The failure must be logged, and the application's failure policy must decide whether to
+    // retry. If this is the partition's lowest unfinished record, its turn comes next and does
+    // both. For any other record, this method does both.
     boolean isLowest = ask(current -> current.isLowestUnfinished(task));
     Optional<Duration> backoff =
         isLowest ? Optional.empty() : failuresAhead.backoff(pending, failure);
@@ -242,7 +253,11 @@ final class Lanes {
       failuresAhead.log(pending.record, failure);
     }
     return () -> {
-      // If pending.failure is set, the record's turn counts that failure as an attempt instead of calling the handler. It is set for the lowest unfinished record. It is not set for a later record, because the cause of the failure may be gone when that record's turn comes. However, it is always set if the handler has committed part of its transaction, because calling the handler again would repeat the committed part.
+      // If pending.failure is set, the record's turn counts that failure as an attempt instead of
+      // calling the handler. It is set for the lowest unfinished record. It is not set for a later
+      // record, because the cause of the failure may be gone when that record's turn comes.
+      // However, it is always set if the handler has committed part of its transaction, because
+      // calling the handler again would repeat the committed part.
       if (isLowest || failure.isPartlyCommitted()) {
         pending.failure = failure;
       }

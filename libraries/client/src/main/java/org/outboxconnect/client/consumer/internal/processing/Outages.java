@@ -20,8 +20,12 @@ import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
 
 /**
- * Tracks the partitions whose handler waits for a dependency, such as a service that is down. An outage begins with the first failure for which the application's failure policy chooses {@link FailureAction#WAIT}. It ends when the handler
- * next succeeds in that partition. The consumer's setting {@code maxWait} limits how long a partition waits. If an outage reaches that limit, the records that were already in the topic during that outage do not wait in a later outage. So no record is delayed by {@code maxWait} twice. Thread-safe.
+ * Tracks the partitions whose handler waits for a dependency, such as a service that is down. An
+ * outage begins with the first failure for which the application's failure policy chooses {@link
+ * FailureAction#WAIT}. It ends when the handler next succeeds in that partition. The consumer's
+ * setting {@code maxWait} limits how long a partition waits. If an outage reaches that limit, the
+ * records that were already in the topic during that outage do not wait in a later outage. So no
+ * record is delayed by {@code maxWait} twice. Thread-safe.
  */
 final class Outages {
 
@@ -39,7 +43,9 @@ final class Outages {
   }
 
   /**
-   * Returns the action that the application's failure policy chooses. WAIT is replaced by RETRY if the outage has lasted for {@code maxWait}, or if an earlier outage of that length has already delayed the record.
+   * Returns the action that the application's failure policy chooses. WAIT is replaced by RETRY if
+   * the outage has lasted for {@code maxWait}, or if an earlier outage of that length has already
+   * delayed the record.
    */
   FailureAction action(Received.WithMessage record, HandlerFailure failure) {
     FailureAction action;
@@ -61,7 +67,10 @@ final class Outages {
     return waited.compareTo(settings.failures().maxWait()) < 0;
   }
 
-  /** Records a failure for which the failure policy has chosen WAIT, and returns the backoff before the next retry. */
+  /**
+   * Records a failure for which the failure policy has chosen WAIT, and returns the backoff before
+   * the next retry.
+   */
   Duration record(Received record, HandlerFailure failure) {
     long now = System.nanoTime();
     Outage earlier = outages.getOrDefault(record.partition(), new Outage(now, 0, 0));
@@ -85,8 +94,9 @@ final class Outages {
   }
 
   /**
-   * Records the partition's end offset if the partition has an outage. That offset shows which records were already in the topic during the outage. For a partition without
-   * an outage, {@code end} is not called.
+   * Records the partition's end offset if the partition has an outage. That offset shows which
+   * records were already in the topic during the outage. For a partition without an outage, {@code
+   * end} is not called.
    */
   void noteLogEnd(TopicPartition partition, LongSupplier end) {
     outages.computeIfPresent(

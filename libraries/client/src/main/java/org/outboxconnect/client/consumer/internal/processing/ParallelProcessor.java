@@ -31,9 +31,13 @@ import org.outboxconnect.client.consumer.internal.tables.ProgressTable.Progress;
 
 /**
  * Processes the keys of each partition in parallel. Processing a batch does not call the handler.
- * It only hands the records to the thread pool in {@link Lanes}, and advances the table {@code inbox_progress} over the finished records of earlier batches. That table stores the offset up to which each partition is finished. A partition is
- * <em>open</em> once the {@link KeyScheduler} tracks it. Its <em>checkpoint</em> is an offset that
- * {@code inbox_progress} is known to have reached. Its <em>in-flight mark</em>, which is stored in the same table, is the range of offsets that are being processed. If the next process finds such a mark, it knows that the previous process crashed.
+ * It only hands the records to the thread pool in {@link Lanes}, and advances the table {@code
+ * inbox_progress} over the finished records of earlier batches. That table stores the offset up to
+ * which each partition is finished. A partition is <em>open</em> once the {@link KeyScheduler}
+ * tracks it. Its <em>checkpoint</em> is an offset that {@code inbox_progress} is known to have
+ * reached. Its <em>in-flight mark</em>, which is stored in the same table, is the range of offsets
+ * that are being processed. If the next process finds such a mark, it knows that the previous
+ * process crashed.
  */
 final class ParallelProcessor implements Processor {
 
@@ -55,7 +59,9 @@ final class ParallelProcessor implements Processor {
   private long checkDueAt = System.nanoTime();
 
   /**
-   * The offsets that the last batch reported as safe to commit to Kafka. {@link #wantsBatch} compares them with the current offsets, in order to notice when a thread of the pool has advanced {@code inbox_progress} itself.
+   * The offsets that the last batch reported as safe to commit to Kafka. {@link #wantsBatch}
+   * compares them with the current offsets, in order to notice when a thread of the pool has
+   * advanced {@code inbox_progress} itself.
    */
   private volatile Map<TopicPartition, Long> reported = Map.of();
 
@@ -120,13 +126,20 @@ final class ParallelProcessor implements Processor {
           rows.require(tables.connection(), own);
           tables.progress().finish(ends, partition -> checkpoints.getOrDefault(partition, 0L));
         });
-    // The application's MessageContext can put inbox rows into a tenant's database. The transaction above cannot check those rows, so they are checked afterwards. That is safe if the tenant's database and the consumer's own database share a server. The new checkpoint was committed later than the rows, so a failover that undoes a row after this check also undoes the checkpoint.
+    // The application's MessageContext can put inbox rows into a tenant's database. The transaction
+    // above cannot check those rows, so they are checked afterwards. That is safe if the tenant's
+    // database and the consumer's own database share a server. The new checkpoint was committed
+    // later than the rows, so a failover that undoes a row after this check also undoes the
+    // checkpoint.
     rows.requireInContexts(ofTenants);
     lanes.change(scheduler -> passes.forEach(scheduler::passed));
     return true;
   }
 
-  /** Checks that the database has not lost transactions, and adds the batch's records to the scheduler. */
+  /**
+   * Checks that the database has not lost transactions, and adds the batch's records to the
+   * scheduler.
+   */
   private void admit(Batch batch) {
     Set<TopicPartition> assigned = batch.assignedRanges().keySet();
     lanes.change(scheduler -> scheduler.beginLookup(assigned.size()));
@@ -183,12 +196,20 @@ final class ParallelProcessor implements Processor {
     }
   }
 
-  /** Checks that {@code inbox_progress} is still at or beyond each checkpoint, and extends each partition's in-flight mark over the new records. */
+  /**
+   * Checks that {@code inbox_progress} is still at or beyond each checkpoint, and extends each
+   * partition's in-flight mark over the new records.
+   */
   private Begun begin(
       Tables tables, Batch batch, List<Received> records, Map<TopicPartition, Standing> open)
       throws SQLException {
     Map<TopicPartition, Range> ranges = batch.assignedRanges();
-    // Begun.begin detects a crash if one of these offset ranges overlaps the partition's stored in-flight mark. An open partition gets an empty range, because this process wrote that partition's mark, so the mark does not indicate a crash. For a partition that is not open yet, the range is extended by the most records that a consumer holds in memory (READ_AHEAD), so that it reaches the stored mark. The mark can begin far beyond the offset that was committed to Kafka, because that offset is committed only after inbox_progress has advanced.
+    // Begun.begin detects a crash if one of these offset ranges overlaps the partition's stored
+    // in-flight mark. An open partition gets an empty range, because this process wrote that
+    // partition's mark, so the mark does not indicate a crash. For a partition that is not open
+    // yet, the range is extended by the most records that a consumer holds in memory (READ_AHEAD),
+    // so that it reaches the stored mark. The mark can begin far beyond the offset that was
+    // committed to Kafka, because that offset is committed only after inbox_progress has advanced.
     ranges.replaceAll(
         (partition, range) ->
             open.containsKey(partition) || range.first() == range.end()
@@ -240,7 +261,9 @@ final class ParallelProcessor implements Processor {
   }
 
   /**
-   * Drops all records from the scheduler, and makes the consumer read them again from the offsets that are safe to commit. If {@code inbox_progress} has also fallen below a checkpoint, the next batch rewinds the partition further.
+   * Drops all records from the scheduler, and makes the consumer read them again from the offsets
+   * that are safe to commit. If {@code inbox_progress} has also fallen below a checkpoint, the next
+   * batch rewinds the partition further.
    */
   private void readAgain(Batch batch) {
     lanes.setRestored(true);
@@ -264,7 +287,10 @@ final class ParallelProcessor implements Processor {
     }
   }
 
-  /** Removes the in-flight marks, so that an orderly stop does not look like a crash. A mark is kept for the records whose attempts must still be counted before the handler is called. */
+  /**
+   * Removes the in-flight marks, so that an orderly stop does not look like a crash. A mark is kept
+   * for the records whose attempts must still be counted before the handler is called.
+   */
   private void unmark(Map<TopicPartition, Standing> standings) {
     Map<TopicPartition, Long> counted = new HashMap<>();
     standings.forEach(

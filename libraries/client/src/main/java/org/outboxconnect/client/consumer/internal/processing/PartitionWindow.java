@@ -19,9 +19,12 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Range;
 
 /**
- * Holds the records of one partition that have been read, but are not yet stored as finished in the table {@code inbox_progress}. This class is the part of {@link KeyScheduler} that keeps the order of each key. The table has one offset for each partition, and has <em>passed</em> a record when that offset is beyond the record. The <em>lowest</em> record is the one with the lowest offset. A record runs
- * either <em>ahead</em>, while earlier records of the partition may be unfinished, or in its
- * <em>turn</em>, when the table has passed all of them. Not thread-safe.
+ * Holds the records of one partition that have been read, but are not yet stored as finished in the
+ * table {@code inbox_progress}. This class is the part of {@link KeyScheduler} that keeps the order
+ * of each key. The table has one offset for each partition, and has <em>passed</em> a record when
+ * that offset is beyond the record. The <em>lowest</em> record is the one with the lowest offset. A
+ * record runs either <em>ahead</em>, while earlier records of the partition may be unfinished, or
+ * in its <em>turn</em>, when the table has passed all of them. Not thread-safe.
  *
  * @param <R> the type of the records, whose content this class never inspects
  */
@@ -68,7 +71,9 @@ final class PartitionWindow<R> {
 
     /**
      * The key's last applied record in this window, and the duplicates after it. If the inbox still
-     * has their rows, no restore of the database has undone the key's earlier records. Checking only a duplicate would not be enough, because its inbox row can be older than the rows of the key's earlier records.
+     * has their rows, no restore of the database has undone the key's earlier records. Checking
+     * only a duplicate would not be enough, because its inbox row can be older than the rows of the
+     * key's earlier records.
      */
     final Deque<R> predecessors = new ArrayDeque<>();
   }
@@ -81,7 +86,10 @@ final class PartitionWindow<R> {
   /** The lowest unfinished record, and all records after it. */
   private final Deque<Entry<R>> rest = new ArrayDeque<>();
 
-  /** The records that may run ahead at once, because each is queued and is the first unfinished record of its key. */
+  /**
+   * The records that may run ahead at once, because each is queued and is the first unfinished
+   * record of its key.
+   */
   private final Queue<Entry<R>> ready =
       new PriorityQueue<>(Comparator.comparingLong(e -> e.offset));
 
@@ -96,7 +104,9 @@ final class PartitionWindow<R> {
   private final Map<@Nullable String, Key<R>> keys = new HashMap<>();
 
   /**
-   * The keys for which a dead letter has been created since {@link #beginLookup}. After that call, the database is queried for the dead letters that affect newly polled records. The query may have missed the dead letters of these keys.
+   * The keys for which a dead letter has been created since {@link #beginLookup}. After that call,
+   * the database is queried for the dead letters that affect newly polled records. The query may
+   * have missed the dead letters of these keys.
    */
   private final Set<@Nullable String> newlyParkedKeys = new HashSet<>();
 
@@ -117,7 +127,10 @@ final class PartitionWindow<R> {
     this.interrupted = interrupted;
   }
 
-  /** An offset that the column {@code inbox_progress.finished_to} has durably reached for this partition. */
+  /**
+   * An offset that the column {@code inbox_progress.finished_to} has durably reached for this
+   * partition.
+   */
   long checkpoint() {
     return checkpoint;
   }
@@ -127,7 +140,10 @@ final class PartitionWindow<R> {
     return position;
   }
 
-  /** The offset that may be committed to Kafka. It is the lowest offset that {@code inbox_progress} has not passed. */
+  /**
+   * The offset that may be committed to Kafka. It is the lowest offset that {@code inbox_progress}
+   * has not passed.
+   */
   long committable() {
     Entry<R> first = finished.isEmpty() ? rest.peekFirst() : finished.peekFirst();
     return first == null ? position : first.offset;
@@ -151,7 +167,8 @@ final class PartitionWindow<R> {
   }
 
   /**
-   * Whether the record at this offset has to stay unread until the interrupted records have run. If it ran in parallel with them, a second crash could be attributed to the wrong record.
+   * Whether the record at this offset has to stay unread until the interrupted records have run. If
+   * it ran in parallel with them, a second crash could be attributed to the wrong record.
    */
   boolean isBehindInterrupted(long offset) {
     return offset >= interrupted.end()
@@ -164,7 +181,9 @@ final class PartitionWindow<R> {
   }
 
   /**
-   * Returns an offset for the consumer that gets this partition next. For the records below this offset, that consumer has to count each attempt before it calls the handler, so that a crash counts as an attempt too. Such counting applies to the interrupted records, and to a record
+   * Returns an offset for the consumer that gets this partition next. For the records below this
+   * offset, that consumer has to count each attempt before it calls the handler, so that a crash
+   * counts as an attempt too. Such counting applies to the interrupted records, and to a record
    * that is waiting for its next attempt. Returns 0 if there is no such record.
    */
   long countedTo() {
@@ -176,7 +195,10 @@ final class PartitionWindow<R> {
         : interruptedTo;
   }
 
-  /** Notes that the database is about to be queried for the dead letters that affect newly polled records. */
+  /**
+   * Notes that the database is about to be queried for the dead letters that affect newly polled
+   * records.
+   */
   void beginLookup() {
     newlyParkedKeys.clear();
   }
@@ -209,7 +231,8 @@ final class PartitionWindow<R> {
   }
 
   /**
-   * Starts a record whose retry is due. Returns null if there is none. This method skips the lowest unfinished record, because that record is retried in its turn, where its attempts are counted.
+   * Starts a record whose retry is due. Returns null if there is none. This method skips the lowest
+   * unfinished record, because that record is retried in its turn, where its attempts are counted.
    */
   @Nullable Entry<R> startRetry(long now) {
     while (!retries.isEmpty() && retries.first().retryAt <= now) {
@@ -231,7 +254,10 @@ final class PartitionWindow<R> {
     return List.copyOf(keyOf(entry).predecessors);
   }
 
-  /** Returns the record whose turn is due, or null. A turn is due only after {@code inbox_progress} has passed all earlier records. */
+  /**
+   * Returns the record whose turn is due, or null. A turn is due only after {@code inbox_progress}
+   * has passed all earlier records.
+   */
   @Nullable Entry<R> dueTurn(long now) {
     Entry<R> lowest = rest.peekFirst();
     return finished.isEmpty()
@@ -296,7 +322,10 @@ final class PartitionWindow<R> {
     entry.state = State.NEEDS_TURN;
   }
 
-  /** Like {@link #block}, but lets the record run ahead again at the time {@code retryAt}, if its turn has not come by then. */
+  /**
+   * Like {@link #block}, but lets the record run ahead again at the time {@code retryAt}, if its
+   * turn has not come by then.
+   */
   void blockUntil(Entry<R> entry, long retryAt) {
     block(entry);
     entry.retryAt = retryAt;
@@ -309,7 +338,8 @@ final class PartitionWindow<R> {
     entry.dueAt = dueAt;
     entry.hasAttempts |= hasAttempts;
     if (entry.offset + 1 >= interrupted.end()) {
-      // Interrupted records run one at a time, so that another crash can be attributed to one of them. The last of them has run and failed without a crash, so that restriction ends.
+      // Interrupted records run one at a time, so that another crash can be attributed to one of
+      // them. The last of them has run and failed without a crash, so that restriction ends.
       interrupted = NO_INTERRUPTION;
     }
   }
@@ -325,7 +355,10 @@ final class PartitionWindow<R> {
     return finished.size();
   }
 
-  /** Whether this partition cannot continue until {@code inbox_progress} has passed its finished records. */
+  /**
+   * Whether this partition cannot continue until {@code inbox_progress} has passed its finished
+   * records.
+   */
   boolean waitsForPass() {
     return !finished.isEmpty() && (rest.isEmpty() || rest.getFirst().state == State.NEEDS_TURN);
   }
@@ -335,7 +368,10 @@ final class PartitionWindow<R> {
     return finished.getLast().offset + 1;
   }
 
-  /** The records that {@code inbox_progress} may pass and that must have an inbox row. A record that the application's filter has rejected has no such row. */
+  /**
+   * The records that {@code inbox_progress} may pass and that must have an inbox row. A record that
+   * the application's filter has rejected has no such row.
+   */
   List<R> passableRows() {
     return finished.stream().filter(entry -> entry.hasRow).map(entry -> entry.record).toList();
   }

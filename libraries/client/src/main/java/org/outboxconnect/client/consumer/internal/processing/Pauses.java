@@ -9,7 +9,9 @@ import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Stopped;
 
 /**
- * Tracks the partitions that are paused until their first unfinished record, which has failed, is retried. The consumer pauses the partition instead of sleeping during the backoff, because a sleep would make the other partitions wait too. Thread-safe.
+ * Tracks the partitions that are paused until their first unfinished record, which has failed, is
+ * retried. The consumer pauses the partition instead of sleeping during the backoff, because a
+ * sleep would make the other partitions wait too. Thread-safe.
  */
 final class Pauses {
 
@@ -23,7 +25,8 @@ final class Pauses {
   }
 
   /**
-   * Pauses the record's partition, and returns the exception that the caller throws to stop processing the record.
+   * Pauses the record's partition, and returns the exception that the caller throws to stop
+   * processing the record.
    *
    * @param hasAttempts whether the failure was counted as an attempt
    */

@@ -4,33 +4,43 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Received;
 
 /**
- * A record in the {@link KeyScheduler}, together with the results of earlier tries to process it. The fields need
- * no synchronization, because the object moves from one thread to the next only under the lock that
- * guards the scheduler. A record runs either <em>ahead</em>, while earlier records of its partition
- * may be unfinished, or in its <em>turn</em>, when they have all finished.
+ * A record in the {@link KeyScheduler}, together with the results of earlier tries to process it.
+ * The fields need no synchronization, because the object moves from one thread to the next only
+ * under the lock that guards the scheduler. A record runs either <em>ahead</em>, while earlier
+ * records of its partition may be unfinished, or in its <em>turn</em>, when they have all finished.
  */
 final class Pending {
 
   final Received record;
 
-  /** A failure that occurred while the record ran ahead, or null. If it is set, the record's next turn counts this failure as an attempt, instead of calling the handler. */
+  /**
+   * A failure that occurred while the record ran ahead, or null. If it is set, the record's next
+   * turn counts this failure as an attempt, instead of calling the handler.
+   */
   @Nullable HandlerFailure failure;
 
-  /** How often the record has failed while it ran ahead. These failures are not stored in the database. */
+  /**
+   * How often the record has failed while it ran ahead. These failures are not stored in the
+   * database.
+   */
   int failuresAhead;
 
   /**
-   * The number of failures in {@link #failuresAhead} for which the application's failure policy chose {@code RETRY}. It excludes the failures for which the policy chose to wait for a service that is down.
+   * The number of failures in {@link #failuresAhead} for which the application's failure policy
+   * chose {@code RETRY}. It excludes the failures for which the policy chose to wait for a service
+   * that is down.
    */
   int attemptsAhead;
 
   /**
-   * Whether the record has failed in a turn, and has to be retried in a later turn. Each further attempt is then counted before the handler is called, so that a crash counts as an attempt too.
+   * Whether the record has failed in a turn, and has to be retried in a later turn. Each further
+   * attempt is then counted before the handler is called, so that a crash counts as an attempt too.
    */
   boolean isRetry;
 
   /**
-   * Whether the record's inbox row is in a tenant's database or schema, which the application's {@code MessageContext} has selected.
+   * Whether the record's inbox row is in a tenant's database or schema, which the application's
+   * {@code MessageContext} has selected.
    */
   boolean isOfTenant;
 
@@ -38,7 +48,10 @@ final class Pending {
     this.record = record;
   }
 
-  /** Returns the record with its decoded message. Call this method only for a record that could be decoded, which is true of every record that runs ahead. */
+  /**
+   * Returns the record with its decoded message. Call this method only for a record that could be
+   * decoded, which is true of every record that runs ahead.
+   */
   Received.WithMessage readable() {
     return (Received.WithMessage) record;
   }

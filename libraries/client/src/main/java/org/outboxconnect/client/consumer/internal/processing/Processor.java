@@ -10,15 +10,18 @@ import org.outboxconnect.client.consumer.InboxConsumerException;
 import org.outboxconnect.client.consumer.internal.Stopped;
 
 /**
- * The strategy with which a {@link Worker} processes batches. A {@link Batch} holds the records of one poll of Kafka. The methods that take a batch run on the worker's thread. The other methods run on the thread that polls Kafka. The defaults suit a processor that keeps
- * no records between batches.
+ * The strategy with which a {@link Worker} processes batches. A {@link Batch} holds the records of
+ * one poll of Kafka. The methods that take a batch run on the worker's thread. The other methods
+ * run on the thread that polls Kafka. The defaults suit a processor that keeps no records between
+ * batches.
  */
 interface Processor {
 
   /**
    * Processes the batch's records, and writes the progress of each partition into the batch.
    *
-   * @throws Stopped after a request to stop, or if the database has lost committed transactions in a restore or a failover
+   * @throws Stopped after a request to stop, or if the database has lost committed transactions in
+   *     a restore or a failover
    * @throws InboxConsumerException if the consumer cannot continue
    */
   void process(Batch batch);
@@ -34,7 +37,10 @@ interface Processor {
     return false;
   }
 
-  /** The longest time for which a poll may block before the processor needs the polling thread again; empty if the processor sets no limit. */
+  /**
+   * The longest time for which a poll may block before the processor needs the polling thread
+   * again; empty if the processor sets no limit.
+   */
   default Optional<Duration> patience() {
     return Optional.empty();
   }
@@ -42,7 +48,10 @@ interface Processor {
   /** Starts the retries that have become due. */
   default void resume() {}
 
-  /** Stops starting records of these partitions, which the consumer is about to give up. Returns true if the caller has to call {@link #handOver} next. */
+  /**
+   * Stops starting records of these partitions, which the consumer is about to give up. Returns
+   * true if the caller has to call {@link #handOver} next.
+   */
   default boolean drain(Collection<TopicPartition> partitions) {
     return false;
   }
@@ -55,7 +64,10 @@ interface Processor {
    */
   default void handOver(Batch batch, Collection<TopicPartition> partitions, long deadline) {}
 
-  /** The partitions whose records are being processed on a thread other than the worker's; see {@link Lane}. */
+  /**
+   * The partitions whose records are being processed on a thread other than the worker's; see
+   * {@link Lane}.
+   */
   default Set<TopicPartition> busyPartitions() {
     return Set.of();
   }
@@ -63,7 +75,10 @@ interface Processor {
   /** Drops the records of partitions that are revoked or rewound. */
   default void forget(Collection<TopicPartition> partitions) {}
 
-  /** Returns the processor's lanes. A {@link Lane} calls the handler on a thread other than the worker's, when keys are processed in parallel. */
+  /**
+   * Returns the processor's lanes. A {@link Lane} calls the handler on a thread other than the
+   * worker's, when keys are processed in parallel.
+   */
   default List<Lane> lanes() {
     return List.of();
   }

@@ -31,8 +31,9 @@ final class RecordProcessor {
   private static final Logger LOG = System.getLogger(RecordProcessor.class.getName());
 
   /**
-   * The longest backoff for which the processing thread sleeps. For a longer backoff, the partition is paused instead. For a backoff up to this limit, pausing the partition and fetching its records again
-   * would delay the other partitions more than the sleep does.
+   * The longest backoff for which the processing thread sleeps. For a longer backoff, the partition
+   * is paused instead. For a backoff up to this limit, pausing the partition and fetching its
+   * records again would delay the other partitions more than the sleep does.
    */
   private static final Duration MAX_SLEEP = Duration.ofMillis(10);
 
@@ -69,7 +70,8 @@ final class RecordProcessor {
     ON_FAILURE,
     BEFORE_ATTEMPT,
     /**
-     * Like {@link #BEFORE_ATTEMPT}, but also counts the last crash as an attempt. This value is used for a record that was the only record in flight when the previous process crashed.
+     * Like {@link #BEFORE_ATTEMPT}, but also counts the last crash as an attempt. This value is
+     * used for a record that was the only record in flight when the previous process crashed.
      */
     INCLUDING_LAST_CRASH
   }
@@ -173,7 +175,8 @@ final class RecordProcessor {
     RetryState stored = database.query(tables -> tables.attempts().start(record, crashes));
     try {
       if (policy.decide(record, parked, stored) instanceof RetryPolicy.Reject reject) {
-        // Dead-letter the record without calling the handler, because inbox_attempt shows that earlier processes of this consumer have used up the record's attempts.
+        // Dead-letter the record without calling the handler, because inbox_attempt shows that
+        // earlier processes of this consumer have used up the record's attempts.
         parked.add(record);
         deadLetter(List.of(reject.letter()), null, finish);
       } else {
@@ -210,7 +213,11 @@ final class RecordProcessor {
     return state;
   }
 
-  /** Returns the records that can be given to the handler. It dead-letters the records that are unreadable, or whose key is blocked by an earlier dead letter. It omits the records that already are dead letters. */
+  /**
+   * Returns the records that can be given to the handler. It dead-letters the records that are
+   * unreadable, or whose key is blocked by an earlier dead letter. It omits the records that
+   * already are dead letters.
+   */
   List<Received.WithMessage> select(List<Received> records, ParkedRecords parked) {
     List<Received.WithMessage> applicable = new ArrayList<>();
     List<DeadLetter> letters = new ArrayList<>();
@@ -230,7 +237,9 @@ final class RecordProcessor {
   }
 
   /**
-   * Sends the dead letters to the dead-letter topic, and then inserts their rows into {@code inbox_parked}. A crash between the two steps only duplicates a dead letter. In the opposite order, a crash would lose the dead letter.
+   * Sends the dead letters to the dead-letter topic, and then inserts their rows into {@code
+   * inbox_parked}. A crash between the two steps only duplicates a dead letter. In the opposite
+   * order, a crash would lose the dead letter.
    */
   private void deadLetter(
       List<DeadLetter> letters, @Nullable Throwable failure, ConsumerDatabase.Write makeDurable) {

@@ -35,7 +35,8 @@ final class RecordTransactions {
     void check(Connection connection, int newRecords) throws SQLException;
 
     /**
-     * Runs at the start of the transaction, before the inbox insert. Override this method for a check whose result would be wrong once the records' own inbox rows have been inserted.
+     * Runs at the start of the transaction, before the inbox insert. Override this method for a
+     * check whose result would be wrong once the records' own inbox rows have been inserted.
      */
     default void checkBeforeInsert(Connection connection) throws SQLException {}
   }
@@ -43,7 +44,8 @@ final class RecordTransactions {
   /**
    * The result of a committed transaction.
    *
-   * @param accepted the records that the application's message filter has accepted, which now have an inbox row
+   * @param accepted the records that the application's message filter has accepted, which now have
+   *     an inbox row
    * @param calls how many of the accepted records were new, and were given to the handler
    * @param isInOwnDatabase false if the application's {@code MessageContext} has selected another
    *     database or schema
@@ -55,10 +57,11 @@ final class RecordTransactions {
       boolean isInOwnDatabase) {}
 
   /**
-   * Applies all of the records or none. The statements in {@code finish}, which store the consumer's progress, run in the same transaction. If the
-   * application's {@code MessageContext} has selected a tenant's database, {@code finish} runs
-   * afterwards, in a second transaction in the consumer's own database. After a crash between the
-   * two transactions, the tenant's inbox recognizes the redelivered record as a duplicate.
+   * Applies all of the records or none. The statements in {@code finish}, which store the
+   * consumer's progress, run in the same transaction. If the application's {@code MessageContext}
+   * has selected a tenant's database, {@code finish} runs afterwards, in a second transaction in
+   * the consumer's own database. After a crash between the two transactions, the tenant's inbox
+   * recognizes the redelivered record as a duplicate.
    */
   Applied apply(List<Received.WithMessage> records, Guard guard, ConsumerDatabase.Write finish)
       throws HandlerFailure {
@@ -68,9 +71,12 @@ final class RecordTransactions {
   }
 
   /**
-   * Applies a record while earlier records of its partition may be unfinished. This method therefore does not advance {@code inbox_progress}, the table that stores the offset up to which each partition is finished.
+   * Applies a record while earlier records of its partition may be unfinished. This method
+   * therefore does not advance {@code inbox_progress}, the table that stores the offset up to which
+   * each partition is finished.
    *
-   * @param check runs last in the transaction, unless the application's {@code MessageContext} has selected a tenant's database
+   * @param check runs last in the transaction, unless the application's {@code MessageContext} has
+   *     selected a tenant's database
    */
   Applied applyAhead(Received.WithMessage record, Guard guard, ConsumerDatabase.Write check)
       throws HandlerFailure {
@@ -78,7 +84,8 @@ final class RecordTransactions {
   }
 
   /**
-   * Applies the records in one transaction, commits it, and reports the result to the application's listener.
+   * Applies the records in one transaction, commits it, and reports the result to the application's
+   * listener.
    *
    * @param inside runs last in the transaction, if the transaction is in the consumer's own
    *     database
@@ -131,7 +138,9 @@ final class RecordTransactions {
       database.clock().handle(connection, records);
     } finally {
       handlerTime = Duration.ofNanos(System.nanoTime() - start);
-      // Clear an interrupt flag that the handler's call has left set. A shutdown requests the stop before it interrupts the thread, so without a stop request, the interrupt cannot come from a shutdown.
+      // Clear an interrupt flag that the handler's call has left set. A shutdown requests the stop
+      // before it interrupts the thread, so without a stop request, the interrupt cannot come from
+      // a shutdown.
       if (!stop.isRequested()) {
         Thread.interrupted();
       }

@@ -27,7 +27,8 @@ import org.outboxconnect.client.internal.Backend;
 
 /**
  * Reads the dead-letter topic, and calls the handler again for the records that still have a row in
- * {@code inbox_parked}. An instance performs one such redrive, which either the application starts directly, or {@link RequestedRetries} starts at an operator's request or on a schedule.
+ * {@code inbox_parked}. An instance performs one such redrive, which either the application starts
+ * directly, or {@link RequestedRetries} starts at an operator's request or on a schedule.
  */
 public final class Redrive {
 
@@ -54,7 +55,10 @@ public final class Redrive {
     unhandled = new Unhandled(settings);
   }
 
-  /** Redrives all dead letters. While dead letters remain, this method reads the topic again, until one pass over the topic resolves none of them. */
+  /**
+   * Redrives all dead letters. While dead letters remain, this method reads the topic again, until
+   * one pass over the topic resolves none of them.
+   */
   public RedriveResult run() {
     try {
       return run(record -> true, () -> database.query(tables -> tables.parked().count()));
@@ -63,7 +67,10 @@ public final class Redrive {
     }
   }
 
-  /** Redrives the selected records. {@code remaining} returns how many of them still have a row in {@code inbox_parked}. */
+  /**
+   * Redrives the selected records. {@code remaining} returns how many of them still have a row in
+   * {@code inbox_parked}.
+   */
   RedriveResult run(Predicate<Received> selected, LongSupplier remaining) {
     long left = remaining.getAsLong();
     for (int before = -1; left > 0 && applied + duplicates > before; ) {
@@ -122,7 +129,8 @@ public final class Redrive {
     }
     List<Received.WithMessage> rejected = new ArrayList<>();
     List<Received.WithMessage> accepted = unhandled.select(List.of(readable), rejected);
-    // Check the record's row in inbox_parked in a separate transaction. If this query ran in the handler's transaction, that transaction would take its snapshot before the handler runs.
+    // Check the record's row in inbox_parked in a separate transaction. If this query ran in the
+    // handler's transaction, that transaction would take its snapshot before the handler runs.
     if (database.query(tables -> lockIfNext(tables, record)).isEmpty()) {
       return Outcome.SKIPPED;
     }
@@ -153,7 +161,8 @@ public final class Redrive {
   }
 
   /**
-   * Locks the record's row in {@code inbox_parked}, and returns the row's position. The result is empty if the record has no row, or has to wait for an earlier dead letter of its key.
+   * Locks the record's row in {@code inbox_parked}, and returns the row's position. The result is
+   * empty if the record has no row, or has to wait for an earlier dead letter of its key.
    */
   private Optional<RecordPosition> lockIfNext(Tables tables, Received record) throws SQLException {
     Optional<RecordPosition> row = tables.parked().lock(record);
@@ -169,7 +178,8 @@ public final class Redrive {
   private Outcome effect(Connection connection, List<Received.WithMessage> accepted)
       throws SQLException, HandlerFailure {
     int count = transactions.apply(connection, accepted, Effects.BeforeHandler.NOTHING);
-    // Make sure that the commit waits until it is flushed to disk, because the handler may have set synchronous_commit off.
+    // Make sure that the commit waits until it is flushed to disk, because the handler may have set
+    // synchronous_commit off.
     Backend.of(connection).requireDurableCommit();
     return count > 0 ? Outcome.APPLIED : Outcome.DUPLICATE;
   }

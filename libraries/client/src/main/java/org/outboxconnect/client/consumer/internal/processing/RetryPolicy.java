@@ -56,7 +56,8 @@ record RetryPolicy(int maxAttempts, Backoff backoff) {
   }
 
   /**
-   * Whether a failure is transient. After a transient failure, the transaction is retried, and the failure does not count as an attempt of the record.
+   * Whether a failure is transient. After a transient failure, the transaction is retried, and the
+   * failure does not count as an attempt of the record.
    *
    * @param counts the consecutive failures of the transaction, including {@code failure}
    */
@@ -77,14 +78,19 @@ record RetryPolicy(int maxAttempts, Backoff backoff) {
   /**
    * Whether the connection broke in the handler, or the handler exceeded a limit of its database
    * session, such as the number of locks. Such a failure is treated as transient only a few times.
-   * If the failure happens every time, the handler must be its cause. A database outage would look different, because the connections would fail before the handler gets them.
+   * If the failure happens every time, the handler must be its cause. A database outage would look
+   * different, because the connections would fail before the handler gets them.
    */
   private static boolean isBreak(Exception failure) {
     return failure instanceof HandlerFailure handler
         && (handler.isConnectionBroken() || SqlStates.isLimitOfSession(failure));
   }
 
-  /** Counts the consecutive failures of one transaction. {@code breaks} counts the failures that match {@link RetryPolicy#isBreak}, and {@code conflicts} counts deadlocks and serialization failures. */
+  /**
+   * Counts the consecutive failures of one transaction. {@code breaks} counts the failures that
+   * match {@link RetryPolicy#isBreak}, and {@code conflicts} counts deadlocks and serialization
+   * failures.
+   */
   record FailureCounts(int total, int breaks, int conflicts) {
     static final FailureCounts NONE = new FailureCounts(0, 0, 0);
 

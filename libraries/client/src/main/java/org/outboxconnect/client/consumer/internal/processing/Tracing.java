@@ -26,14 +26,18 @@ public final class Tracing {
 
   private final Supplier<OpenTelemetry> source;
 
-  /** Creates an instance that gets its {@link OpenTelemetry} from {@code source}, once per transaction. */
+  /**
+   * Creates an instance that gets its {@link OpenTelemetry} from {@code source}, once per
+   * transaction.
+   */
   public Tracing(Supplier<OpenTelemetry> source) {
     this.source = source;
   }
 
   /**
-   * Creates an instance that uses {@code GlobalOpenTelemetry} as soon as the application has set it. The instance never calls {@code GlobalOpenTelemetry.get()} before that,
-   * because such a call would make the application's later {@code set()} fail.
+   * Creates an instance that uses {@code GlobalOpenTelemetry} as soon as the application has set
+   * it. The instance never calls {@code GlobalOpenTelemetry.get()} before that, because such a call
+   * would make the application's later {@code set()} fail.
    */
   public static Tracing global() {
     try {
@@ -54,7 +58,9 @@ public final class Tracing {
   }
 
   /**
-   * Wraps the handler so that each message is handled in a span. The wrapper looks for a tracer once per transaction. If there is no tracer, the wrapper calls the fallback handler {@code otherwise} instead.
+   * Wraps the handler so that each message is handled in a span. The wrapper looks for a tracer
+   * once per transaction. If there is no tracer, the wrapper calls the fallback handler {@code
+   * otherwise} instead.
    */
   @SuppressWarnings(
       "try") // The try block does not use the scope variable, which exists only to be closed.

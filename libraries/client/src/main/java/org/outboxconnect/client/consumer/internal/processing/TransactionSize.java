@@ -3,9 +3,12 @@ package org.outboxconnect.client.consumer.internal.processing;
 import java.time.Duration;
 
 /**
- * Chooses how many records share a transaction, so that its handler calls take about 100 ms. A longer transaction would hold the handler's locks for longer, and could deadlock with other consumers.
+ * Chooses how many records share a transaction, so that its handler calls take about 100 ms. A
+ * longer transaction would hold the handler's locks for longer, and could deadlock with other
+ * consumers.
  *
- * <p>The handler is not called for duplicates, or for records that the application's filter rejects. So a transaction can have more records than handler calls. Not thread-safe.
+ * <p>The handler is not called for duplicates, or for records that the application's filter
+ * rejects. So a transaction can have more records than handler calls. Not thread-safe.
  */
 final class TransactionSize {
 

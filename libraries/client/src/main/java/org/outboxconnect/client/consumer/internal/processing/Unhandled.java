@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
 
-/** Applies the filter with which the application selects the messages for its handler, and reports the records that the filter rejects. Thread-safe. */
+/**
+ * Applies the filter with which the application selects the messages for its handler, and reports
+ * the records that the filter rejects. Thread-safe.
+ */
 final class Unhandled {
 
   private static final Logger LOG = System.getLogger(Unhandled.class.getName());

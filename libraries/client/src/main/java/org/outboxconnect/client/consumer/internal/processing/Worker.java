@@ -16,7 +16,10 @@ import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
 
 /**
- * Runs the thread of an inbox consumer that uses the database and processes one batch at a time. A {@link Batch} holds the records of one poll of Kafka. The worker's thread calls the application's handler itself, unless the records of different keys are processed in parallel by a thread pool. The methods of this class are called by the thread that polls Kafka.
+ * Runs the thread of an inbox consumer that uses the database and processes one batch at a time. A
+ * {@link Batch} holds the records of one poll of Kafka. The worker's thread calls the application's
+ * handler itself, unless the records of different keys are processed in parallel by a thread pool.
+ * The methods of this class are called by the thread that polls Kafka.
  */
 public final class Worker implements AutoCloseable {
 
@@ -61,9 +64,13 @@ public final class Worker implements AutoCloseable {
   }
 
   /**
-   * Prepares to give up these partitions, and starts no more of their records. If records of earlier batches can still be running, this method returns an extra batch without records. That batch ends when the running records have ended, and then holds the final offsets of the partitions.
+   * Prepares to give up these partitions, and starts no more of their records. If records of
+   * earlier batches can still be running, this method returns an extra batch without records. That
+   * batch ends when the running records have ended, and then holds the final offsets of the
+   * partitions.
    *
-   * @param patience how long the extra batch waits for the running records. After that time, it ends and leaves them unfinished
+   * @param patience how long the extra batch waits for the running records. After that time, it
+   *     ends and leaves them unfinished
    */
   public Optional<Batch> handOver(Collection<TopicPartition> partitions, Duration patience) {
     long deadline = System.nanoTime() + patience.toNanos();
@@ -79,8 +86,8 @@ public final class Worker implements AutoCloseable {
   }
 
   /**
-   * The partitions for which records from earlier batches are still being processed. This includes partitions
-   * that the consumer has lost in a rebalance.
+   * The partitions for which records from earlier batches are still being processed. This includes
+   * partitions that the consumer has lost in a rebalance.
    */
   public Set<TopicPartition> busyPartitions() {
     return processor.busyPartitions();
@@ -134,7 +141,10 @@ public final class Worker implements AutoCloseable {
     databases().forEach(ConsumerDatabase::abort);
   }
 
-  /** Logs the handler calls that are slow, ends the calls that have timed out, and starts the retries that are due. */
+  /**
+   * Logs the handler calls that are slow, ends the calls that have timed out, and starts the
+   * retries that are due.
+   */
   public void watch() {
     databases().forEach(each -> each.clock().watch(each::cancel, each::abort));
     processor.resume();
@@ -160,24 +170,33 @@ public final class Worker implements AutoCloseable {
     return processor.wantsBatch();
   }
 
-  /** The longest time for which the next poll may block. It is empty, which means that the worker sets no limit, unless the worker is still processing records of earlier batches. */
+  /**
+   * The longest time for which the next poll may block. It is empty, which means that the worker
+   * sets no limit, unless the worker is still processing records of earlier batches.
+   */
   public Optional<Duration> patience() {
     return processor.patience();
   }
 
   /**
-   * Passes a partition's end offset to {@link Outages}. That class uses the offset to know which records were delayed while the handler waited for a service that was down.
+   * Passes a partition's end offset to {@link Outages}. That class uses the offset to know which
+   * records were delayed while the handler waited for a service that was down.
    */
   public void noteLogEnd(TopicPartition partition, LongSupplier end) {
     shared.outages().noteLogEnd(partition, end);
   }
 
-  /** The partitions in which the handler has failed because a service was down, and has not succeeded since. {@link #noteLogEnd} has an effect only for these partitions. */
+  /**
+   * The partitions in which the handler has failed because a service was down, and has not
+   * succeeded since. {@link #noteLogEnd} has an effect only for these partitions.
+   */
   public Set<TopicPartition> partitionsWithOutage() {
     return shared.outages().partitions();
   }
 
-  /** The partitions that are waiting for a service that the handler needs. Any thread may call this. */
+  /**
+   * The partitions that are waiting for a service that the handler needs. Any thread may call this.
+   */
   public Set<String> waitingPartitions() {
     return shared.outages().waiting();
   }

@@ -3,9 +3,12 @@ package org.outboxconnect.client.consumer.internal.pruning;
 import java.util.OptionalLong;
 
 /**
- * A consumer group's offsets in a partition whose log runs from {@code start} to {@code end}. They are used to decide whether old inbox rows can be pruned safely.
+ * A consumer group's offsets in a partition whose log runs from {@code start} to {@code end}. They
+ * are used to decide whether old inbox rows can be pruned safely.
  *
- * @param firstYoung the offset of the first <em>young</em> record. A record is young if it was appended to the log after the inbox rows that are to be pruned were written, so none of those rows belongs to it
+ * @param firstYoung the offset of the first <em>young</em> record. A record is young if it was
+ *     appended to the log after the inbox rows that are to be pruned were written, so none of those
+ *     rows belongs to it
  */
 record PartitionOffsets(
     int partition, long start, long end, OptionalLong committed, OptionalLong firstYoung) {

@@ -71,7 +71,10 @@ public record PruneChecker(Map<String, ?> kafka, List<InboxSource> sources, Prun
       List<PartitionOffsets> partitions = List.of();
       Optional<Duration> ahead = settings.ahead();
       if (ahead.isPresent() && !terms.covers(settings.life())) {
-        // A record whose timestamp is at least youngFrom was certainly appended to the log after the cutoff. Two allowances are added to the cutoff. The topic accepts a timestamp that is up to "ahead" later than the time of the append, and the pruner's safety margin covers clock skew.
+        // A record whose timestamp is at least youngFrom was certainly appended to the log after
+        // the cutoff. Two allowances are added to the cutoff. The topic accepts a timestamp that is
+        // up to "ahead" later than the time of the append, and the pruner's safety margin covers
+        // clock skew.
         Instant youngFrom = cutoff.plus(ahead.get()).plus(terms.margin());
         partitions = facts.partitions(source.group(), topic, youngFrom);
       }
@@ -93,7 +96,8 @@ public record PruneChecker(Map<String, ?> kafka, List<InboxSource> sources, Prun
   }
 
   /**
-   * Creates a reason against pruning that reports a failed request to Kafka. The reason names only the exception's type, because the exception's message may contain settings.
+   * Creates a reason against pruning that reports a failed request to Kafka. The reason names only
+   * the exception's type, because the exception's message may contain settings.
    */
   private static PruneReason unreadable(
       String consumer, String topic, String what, RuntimeException e) {

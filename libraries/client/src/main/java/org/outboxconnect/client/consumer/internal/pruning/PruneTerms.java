@@ -3,7 +3,9 @@ package org.outboxconnect.client.consumer.internal.pruning;
 import java.time.Duration;
 import java.util.Optional;
 
-/** The settings of an {@code InboxPruner} that decide whether old inbox rows can be deleted safely. */
+/**
+ * The settings of an {@code InboxPruner} that decide whether old inbox rows can be deleted safely.
+ */
 public record PruneTerms(
     Duration keep, Duration margin, boolean offsetsSetBackAccepted, boolean offsetsExpireAccepted) {
 

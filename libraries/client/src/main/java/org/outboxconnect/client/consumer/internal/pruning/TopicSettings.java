@@ -15,10 +15,15 @@ import java.util.Optional;
  * The settings that decide how long a topic keeps a record.
  *
  * <p>Every {@code log.retention.check.interval.ms}, Kafka deletes the segments whose largest
- * timestamp is older than {@code retention.ms}. The timestamps in one segment span at most {@code segment.ms}. A record's timestamp is at most {@code message.timestamp.after.max.ms} later than the time at which the record was appended. A record therefore stays in the topic for at most the sum of these four settings. A compacted topic has no such bound, because compaction merges segments.
+ * timestamp is older than {@code retention.ms}. The timestamps in one segment span at most {@code
+ * segment.ms}. A record's timestamp is at most {@code message.timestamp.after.max.ms} later than
+ * the time at which the record was appended. A record therefore stays in the topic for at most the
+ * sum of these four settings. A compacted topic has no such bound, because compaction merges
+ * segments.
  *
  * @param retention the value of {@code retention.ms}; empty if unlimited
- * @param ahead how much later than the time of its append a record's timestamp may be; empty if unlimited
+ * @param ahead how much later than the time of its append a record's timestamp may be; empty if
+ *     unlimited
  */
 record TopicSettings(
     String cleanupPolicy,
@@ -27,7 +32,8 @@ record TopicSettings(
     Optional<Duration> ahead,
     Duration checkInterval) {
 
-  // Before Kafka 3.6, this setting took the place of message.timestamp.after.max.ms. It limits timestamps in both the past and the future.
+  // Before Kafka 3.6, this setting took the place of message.timestamp.after.max.ms. It limits
+  // timestamps in both the past and the future.
   private static final String OLD_AHEAD = "message.timestamp.difference.max.ms";
 
   static TopicSettings of(Map<String, String> settings, Duration checkInterval) {
@@ -61,7 +67,10 @@ record TopicSettings(
     return millis == Long.MAX_VALUE ? Optional.empty() : Optional.of(Duration.ofMillis(millis));
   }
 
-  /** The longest time for which a record can stay in the topic after it was appended; empty if unlimited. */
+  /**
+   * The longest time for which a record can stay in the topic after it was appended; empty if
+   * unlimited.
+   */
   Optional<Duration> life() {
     return cleanupPolicy.equals(CLEANUP_POLICY_DELETE)
         ? retention.flatMap(kept -> ahead.map(kept.plus(segment).plus(checkInterval)::plus))

@@ -6,14 +6,18 @@ import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.RetryState;
 
 /**
- * Gives access to the table {@code inbox_attempt}, which counts the attempts to handle a record. It holds the {@link RetryState} of each record that is processed in a transaction of its own, for example after a failure or a crash.
+ * Gives access to the table {@code inbox_attempt}, which counts the attempts to handle a record. It
+ * holds the {@link RetryState} of each record that is processed in a transaction of its own, for
+ * example after a failure or a crash.
  */
 public interface AttemptTable {
 
   /**
-   * Counts an attempt before it runs, so that the attempt is counted even if the process crashes. Returns the record's state before this attempt.
+   * Counts an attempt before it runs, so that the attempt is counted even if the process crashes.
+   * Returns the record's state before this attempt.
    *
-   * @param crashes the number of earlier attempts that ended in a crash without being counted. This number is used only if the record has no row yet
+   * @param crashes the number of earlier attempts that ended in a crash without being counted. This
+   *     number is used only if the record has no row yet
    */
   RetryState start(Received record, int crashes) throws SQLException;
 

@@ -12,7 +12,11 @@ import org.outboxconnect.sql.internal.Table;
 /**
  * Supplies the table names and key values with which SQL statements find the rows of one consumer.
  *
- * @param run a random number that is chosen each time the consumer starts. It shows which start of the consumer has written a partition's row in {@code inbox_progress}. On PostgreSQL, it is the first half of the UUID in the column {@code run}. The second half is the {@link ProgressTable#fingerprint}, a digest of the message ID, of the partition's first record in the polled batch
+ * @param run a random number that is chosen each time the consumer starts. It shows which start of
+ *     the consumer has written a partition's row in {@code inbox_progress}. On PostgreSQL, it is
+ *     the first half of the UUID in the column {@code run}. The second half is the {@link
+ *     ProgressTable#fingerprint}, a digest of the message ID, of the partition's first record in
+ *     the polled batch
  */
 record ConsumerRows(String consumer, InboxSchema schema, KeyPolicy policy, long run) {
 

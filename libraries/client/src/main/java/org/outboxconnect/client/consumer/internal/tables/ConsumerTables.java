@@ -9,14 +9,18 @@ import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.client.internal.StandardBackend;
 
 /**
- * Gives one consumer or redrive access to its rows in the tables {@code inbox_progress}, {@code inbox_attempt} and {@code inbox_parked}. This class is the only way to reach those rows. Callers
+ * Gives one consumer or redrive access to its rows in the tables {@code inbox_progress}, {@code
+ * inbox_attempt} and {@code inbox_parked}. This class is the only way to reach those rows. Callers
  * supply the transaction.
  */
 public final class ConsumerTables {
 
   private final ConsumerRows rows;
 
-  /** The accessors for the tables. All of them run their statements in the open transaction of {@code connection}. */
+  /**
+   * The accessors for the tables. All of them run their statements in the open transaction of
+   * {@code connection}.
+   */
   public record Tables(
       Connection connection,
       ProgressTable progress,
@@ -25,7 +29,9 @@ public final class ConsumerTables {
       RetryRequests retries) {}
 
   /**
-   * Creates an instance when a consumer or redrive starts. The instance gets a random number, which distinguishes this start from other starts of the same consumer. Nothing is created in the database.
+   * Creates an instance when a consumer or redrive starts. The instance gets a random number, which
+   * distinguishes this start from other starts of the same consumer. Nothing is created in the
+   * database.
    */
   public ConsumerTables(String consumer, InboxSchema schema, KeyPolicy policy) {
     rows = new ConsumerRows(consumer, schema, policy, UUID.randomUUID().getMostSignificantBits());

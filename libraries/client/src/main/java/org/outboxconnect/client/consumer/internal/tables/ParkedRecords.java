@@ -13,7 +13,10 @@ import org.outboxconnect.client.consumer.RecordPosition;
 import org.outboxconnect.client.consumer.internal.DeadLetter;
 import org.outboxconnect.client.consumer.internal.Received;
 
-/** The dead letters that affect one batch of polled records. A dead letter affects the batch if it is one of the batch's records, or if it blocks the key of such a record. Not thread-safe. */
+/**
+ * The dead letters that affect one batch of polled records. A dead letter affects the batch if it
+ * is one of the batch's records, or if it blocks the key of such a record. Not thread-safe.
+ */
 public final class ParkedRecords {
 
   private final KeyPolicy policy;

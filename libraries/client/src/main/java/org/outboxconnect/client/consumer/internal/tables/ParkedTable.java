@@ -50,13 +50,16 @@ public abstract class ParkedTable {
 
   /**
    * Moves the rows of a deleted topic to negative offsets, because the recreated topic reuses their
-   * offsets. This method moves the row at the position {@code stale}, the partition's rows at higher offsets, and the partition's rows that were dead-lettered before the stale row.
+   * offsets. This method moves the row at the position {@code stale}, the partition's rows at
+   * higher offsets, and the partition's rows that were dead-lettered before the stale row.
    */
   abstract void move(RecordPosition stale) throws SQLException;
 
   /**
    * Finds out which of these records are already dead letters, and which of their keys have a dead
-   * letter. A row that has the offset of one of the records, but belongs to another message, was written before the topic was deleted and recreated. {@link #move} gives such a row a negative offset.
+   * letter. A row that has the offset of one of the records, but belongs to another message, was
+   * written before the topic was deleted and recreated. {@link #move} gives such a row a negative
+   * offset.
    */
   public ParkedRecords find(List<Received> records, Map<TopicPartition, Range> ranges)
       throws SQLException {
@@ -97,7 +100,9 @@ public abstract class ParkedTable {
   /** Locks the record's row until the transaction ends, and returns the row's position. */
   public abstract Optional<RecordPosition> lock(Received record) throws SQLException;
 
-  /** Whether the record's key has an earlier dead letter than the one at the position {@code row}. */
+  /**
+   * Whether the record's key has an earlier dead letter than the one at the position {@code row}.
+   */
   public abstract boolean hasEarlier(Received record, RecordPosition row) throws SQLException;
 
   /** Deletes a row that {@link #lock} returned. */

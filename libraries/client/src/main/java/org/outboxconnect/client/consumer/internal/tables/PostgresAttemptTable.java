@@ -9,7 +9,8 @@ import org.outboxconnect.contract.internal.Queries;
 
 /**
  * {@link AttemptTable} on PostgreSQL. Column {@code topic} holds {@code <topic>/<message id>},
- * instead of only the topic's name. The message ID is needed because a topic that was deleted and recreated has other messages at the same offsets.
+ * instead of only the topic's name. The message ID is needed because a topic that was deleted and
+ * recreated has other messages at the same offsets.
  */
 record PostgresAttemptTable(PostgresSql sql, ConsumerRows rows) implements AttemptTable {
 

@@ -32,7 +32,10 @@ final class PostgresParkedTable extends ParkedTable {
           .formatted(MovedOffsets.GENERATION, MovedOffsets.FIRST_GENERATION);
 
   /**
-   * A WITH clause that takes pairs of a topic and a key, and finds the first row of each pair in each partition. It needs one index lookup for each row that it finds, and uses range conditions and ORDER BY to force that plan. With equality conditions, the planner would choose a sequential scan if most rows of the table have the same key.
+   * A WITH clause that takes pairs of a topic and a key, and finds the first row of each pair in
+   * each partition. It needs one index lookup for each row that it finds, and uses range conditions
+   * and ORDER BY to force that plan. With equality conditions, the planner would choose a
+   * sequential scan if most rows of the table have the same key.
    */
   private static final String WITH_FIRSTS =
       """
@@ -50,9 +53,9 @@ final class PostgresParkedTable extends ParkedTable {
       """;
 
   /**
-   * Finds the first row of each key, and all rows in the offset ranges of a batch of polled records. {@code OFFSET 0} forces a
-   * primary key lookup for each range. Without it, the planner would turn the subquery into a join,
-   * which would read all rows of each Kafka partition.
+   * Finds the first row of each key, and all rows in the offset ranges of a batch of polled
+   * records. {@code OFFSET 0} forces a primary key lookup for each range. Without it, the planner
+   * would turn the subquery into a join, which would read all rows of each Kafka partition.
    */
   private static final String FIND =
       WITH_FIRSTS
@@ -80,8 +83,10 @@ final class PostgresParkedTable extends ParkedTable {
       " WHERE consumer = ? AND topic = ? AND partition = ? AND record_offset = ?";
 
   /**
-   * Locks a record's row. The statement matches the message ID as well as the offset, because a recreated topic has other records at the same offsets. Each time a topic is recreated, the rows of the deleted topic can be moved to a new range of negative offsets, called a generation. The statement therefore also looks in all of these ranges; see
-   * {@link MovedOffsets}.
+   * Locks a record's row. The statement matches the message ID as well as the offset, because a
+   * recreated topic has other records at the same offsets. Each time a topic is recreated, the rows
+   * of the deleted topic can be moved to a new range of negative offsets, called a generation. The
+   * statement therefore also looks in all of these ranges; see {@link MovedOffsets}.
    */
   private static final String LOCK =
       """
@@ -198,7 +203,10 @@ final class PostgresParkedTable extends ParkedTable {
     return sql.query(COUNT, row -> row.getLong(1), rows.consumer()).get(0);
   }
 
-  /** Returns the three parameters of {@link #WITH_FIRSTS}: the consumer's name, an array of topics and an array of keys. */
+  /**
+   * Returns the three parameters of {@link #WITH_FIRSTS}: the consumer's name, an array of topics
+   * and an array of keys.
+   */
   private List<?> keys(List<Received> records) {
     List<ParkedRecords.Key> keys =
         records.stream().map(ParkedRecords.Key::of).flatMap(Optional::stream).distinct().toList();

@@ -17,8 +17,14 @@ import org.outboxconnect.client.internal.PostgresBackend;
 record PostgresProgressTable(PostgresSql sql, ConsumerRows rows) implements ProgressTable {
 
   /**
-   * Marks a batch of polled records as in flight, and returns the previous row of each partition. The mark is the batch's offset range, which is stored from {@code finished_to} to {@code started_to}. A partition is <em>interrupted</em> if the batch overlaps a mark that a crash has left behind. If any partition is interrupted, the batch's records are processed one at a time, and the table {@code inbox_attempt} tracks which record is in flight. In that case the rows of the interrupted partitions stay unchanged, and the other partitions get an empty range. The mark must survive a crash of the consumer's process, but need not survive a crash of the database
-   * server, so the commit is asynchronous.
+   * Marks a batch of polled records as in flight, and returns the previous row of each partition.
+   * The mark is the batch's offset range, which is stored from {@code finished_to} to {@code
+   * started_to}. A partition is <em>interrupted</em> if the batch overlaps a mark that a crash has
+   * left behind. If any partition is interrupted, the batch's records are processed one at a time,
+   * and the table {@code inbox_attempt} tracks which record is in flight. In that case the rows of
+   * the interrupted partitions stay unchanged, and the other partitions get an empty range. The
+   * mark must survive a crash of the consumer's process, but need not survive a crash of the
+   * database server, so the commit is asynchronous.
    */
   private static final String BEGIN =
       """
@@ -42,7 +48,9 @@ record PostgresProgressTable(PostgresSql sql, ConsumerRows rows) implements Prog
         EXISTS (SELECT FROM inbox_parked)
       FROM previous""";
 
-  // Advances finished_to, the offset up to which a partition's records are finished. PostgreSQL waits for a WAL flush only if a transaction has written something. This UPDATE writes the row even if its values do not change, so the commit waits even if every record was a duplicate.
+  // Advances finished_to, the offset up to which a partition's records are finished. PostgreSQL
+  // waits for a WAL flush only if a transaction has written something. This UPDATE writes the row
+  // even if its values do not change, so the commit waits even if every record was a duplicate.
   private static final String FINISH =
       """
       UPDATE inbox_progress AS known
@@ -75,7 +83,11 @@ record PostgresProgressTable(PostgresSql sql, ConsumerRows rows) implements Prog
   private static final String REACHED =
       "SELECT 1 FROM inbox_progress WHERE consumer = ? AND topic <> ? AND partition = ? AND finished_to >= ?";
 
-  // Finds a partition's row if the consumer has written that row since it started. If the row is found, the transaction is in the consumer's own database, and not in a tenant's. At SERIALIZABLE, the query deliberately finds nothing, because reading the table would make the transactions of all partitions conflict. The caller then stores its progress in a separate transaction.
+  // Finds a partition's row if the consumer has written that row since it started. If the row is
+  // found, the transaction is in the consumer's own database, and not in a tenant's. At
+  // SERIALIZABLE, the query deliberately finds nothing, because reading the table would make the
+  // transactions of all partitions conflict. The caller then stores its progress in a separate
+  // transaction.
   private static final String OWN =
       "SELECT 1 FROM inbox_progress WHERE consumer = ? AND topic = ? AND partition = ? AND run BETWEEN ?::uuid AND ?::uuid AND current_setting('transaction_isolation') <> 'serializable'";
 

@@ -12,7 +12,11 @@ import org.outboxconnect.client.consumer.RecordPosition;
 import org.outboxconnect.client.consumer.internal.Identity;
 import org.outboxconnect.contract.internal.MovedOffsets;
 
-/** Implements {@link RetryRequests} on PostgreSQL. Each dead letter has a row in {@code inbox_parked}. An operator requests a redrive by setting the row's column {@code retry} to {@code requested}. The consumer then claims the row by setting that column to {@code running}. */
+/**
+ * Implements {@link RetryRequests} on PostgreSQL. Each dead letter has a row in {@code
+ * inbox_parked}. An operator requests a redrive by setting the row's column {@code retry} to {@code
+ * requested}. The consumer then claims the row by setting that column to {@code running}.
+ */
 record PostgresRetryRequests(PostgresSql sql, ConsumerRows rows) implements RetryRequests {
 
   private static final String HAS_COLUMN =
@@ -29,7 +33,11 @@ record PostgresRetryRequests(PostgresSql sql, ConsumerRows rows) implements Retr
               .formatted(MovedOffsets.GENERATION);
 
   /**
-   * Requests a retry of the dead letters that wait behind a claimed row of the same key. Only rows at higher offsets than the claimed row are requested. Requesting earlier rows too could cause an endless loop: suppose that a key has more rows than one redrive can claim, and that its records keep failing. Each redrive would then request the rows that the previous redrive had just tried.
+   * Requests a retry of the dead letters that wait behind a claimed row of the same key. Only rows
+   * at higher offsets than the claimed row are requested. Requesting earlier rows too could cause
+   * an endless loop: suppose that a key has more rows than one redrive can claim, and that its
+   * records keep failing. Each redrive would then request the rows that the previous redrive had
+   * just tried.
    */
   private static final String REQUEST_WAITING =
       """
@@ -48,7 +56,9 @@ record PostgresRetryRequests(PostgresSql sql, ConsumerRows rows) implements Retr
       "UPDATE inbox_parked SET retry = ?" + WHERE_OWN + "'running'";
 
   /**
-   * Requests a retry of every dead letter whose processing failed, or that waits behind an earlier dead letter of its key. Unreadable records are omitted, because they would fail again. Records that have crashed the consumer's process are omitted, because they could crash it again.
+   * Requests a retry of every dead letter whose processing failed, or that waits behind an earlier
+   * dead letter of its key. Unreadable records are omitted, because they would fail again. Records
+   * that have crashed the consumer's process are omitted, because they could crash it again.
    */
   private static final String REQUEST =
       "UPDATE inbox_parked SET retry = 'requested' WHERE consumer = ? AND (topic, partition) IN (SELECT * FROM unnest(?::text[], ?::int4[]))"

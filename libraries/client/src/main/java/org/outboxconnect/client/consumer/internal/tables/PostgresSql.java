@@ -15,7 +15,10 @@ import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.Queries.RowMapper;
 
-/** Runs statements in the inbox's schema. If a parameter is a {@link List}, each of its elements is bound as a separate parameter. */
+/**
+ * Runs statements in the inbox's schema. If a parameter is a {@link List}, each of its elements is
+ * bound as a separate parameter.
+ */
 record PostgresSql(Connection connection, InboxSchema schema) {
 
   /** A parameter that is bound as one SQL array, whose elements have the given SQL type. */
@@ -32,7 +35,10 @@ record PostgresSql(Connection connection, InboxSchema schema) {
         Column.of("int4", partitions, TopicPartition::partition));
   }
 
-  /** Converts the ranges to four array parameters: the topics, the partition numbers, the first offsets and the end offsets. */
+  /**
+   * Converts the ranges to four array parameters: the topics, the partition numbers, the first
+   * offsets and the end offsets.
+   */
   static List<?> ranges(Map<TopicPartition, Range> ranges) {
     return List.of(
         partitions(ranges.keySet()),

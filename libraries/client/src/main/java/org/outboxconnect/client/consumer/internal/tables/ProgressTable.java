@@ -14,9 +14,11 @@ import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Restored;
 
 /**
- * Accesses the table {@code inbox_progress}, which records a consumer's last batch of each partition, and whether that batch finished. The
- * records from the offset {@code finished_to} up to {@code started_to} are <em>in flight</em>,
- * which means that their processing has begun but not finished. A <em>run</em> is the life of one consumer instance, from its start to its stop. A <em>checkpoint</em> is an offset that {@code finished_to} is known to have reached.
+ * Accesses the table {@code inbox_progress}, which records a consumer's last batch of each
+ * partition, and whether that batch finished. The records from the offset {@code finished_to} up to
+ * {@code started_to} are <em>in flight</em>, which means that their processing has begun but not
+ * finished. A <em>run</em> is the life of one consumer instance, from its start to its stop. A
+ * <em>checkpoint</em> is an offset that {@code finished_to} is known to have reached.
  */
 public interface ProgressTable {
 
@@ -25,9 +27,13 @@ public interface ProgressTable {
    *
    * @param unfinished the offsets from {@code finished_to} to {@code started_to}; 0 to 0 if the
    *     partition has no row
-   * @param run a UUID whose first half identifies the run that wrote the row. Its second half is the {@link ProgressTable#fingerprint} of the first message in the batch that the row describes. Null if the partition has no row
-   * @param interrupted whether a process crashed or failed while some records of the new batch were in flight
-   * @param anyParked whether {@code inbox_parked} may hold dead letters of this consumer. If it is false, the caller need not check whether the batch's keys have dead letters
+   * @param run a UUID whose first half identifies the run that wrote the row. Its second half is
+   *     the {@link ProgressTable#fingerprint} of the first message in the batch that the row
+   *     describes. Null if the partition has no row
+   * @param interrupted whether a process crashed or failed while some records of the new batch were
+   *     in flight
+   * @param anyParked whether {@code inbox_parked} may hold dead letters of this consumer. If it is
+   *     false, the caller need not check whether the batch's keys have dead letters
    */
   record Progress(
       TopicPartition partition,
@@ -36,7 +42,11 @@ public interface ProgressTable {
       boolean interrupted,
       boolean anyParked) {
 
-    /** Whether this record was the only record of its partition that was in flight. Both its offset and the fingerprint of its message ID must match, so another message at the same offset does not count. */
+    /**
+     * Whether this record was the only record of its partition that was in flight. Both its offset
+     * and the fingerprint of its message ID must match, so another message at the same offset does
+     * not count.
+     */
     public boolean isOnly(Received record) {
       long offset = record.raw().offset();
       return partition.equals(record.partition())
@@ -46,7 +56,10 @@ public interface ProgressTable {
     }
   }
 
-  /** Returns a 64-bit digest of the record's message ID, or 0 if the record has no ID. A row stores this digest to identify the first message of its batch. */
+  /**
+   * Returns a 64-bit digest of the record's message ID, or 0 if the record has no ID. A row stores
+   * this digest to identify the first message of its batch.
+   */
   static long fingerprint(Received record) {
     UUID id = record.messageId();
     return id == null ? 0 : id.getMostSignificantBits() ^ id.getLeastSignificantBits();
@@ -73,12 +86,17 @@ public interface ProgressTable {
    * Advances {@code finished_to} of the partitions, in the transaction that applies or dead-letters
    * their records. On PostgreSQL, this method also makes the commit of that transaction durable.
    *
-   * @throws Restored if a partition's row is missing, or its {@code finished_to} is below the checkpoint. This means that the database has lost transactions since the batch began. The consumer determines where to resume when it begins the next batch
+   * @throws Restored if a partition's row is missing, or its {@code finished_to} is below the
+   *     checkpoint. This means that the database has lost transactions since the batch began. The
+   *     consumer determines where to resume when it begins the next batch
    */
   void finish(Map<TopicPartition, Long> ends, ToLongFunction<TopicPartition> checkpoint)
       throws SQLException;
 
-  /** Whether the partition's {@code finished_to} is at or beyond the checkpoint. This method does not lock the row. */
+  /**
+   * Whether the partition's {@code finished_to} is at or beyond the checkpoint. This method does
+   * not lock the row.
+   */
   boolean hasReached(TopicPartition partition, long checkpoint) throws SQLException;
 
   /** Marks the records from {@code finished_to} up to these offsets as in flight in this run. */
@@ -91,10 +109,15 @@ public interface ProgressTable {
   boolean hasReachedUnderOtherName(TopicPartition partition, long checkpoint) throws SQLException;
 
   /**
-   * Whether the current transaction can advance the row that this run has written for the partition. A multi-tenant application can run the transaction in the database or schema of one tenant. The row does not exist there, so the result is then false.
+   * Whether the current transaction can advance the row that this run has written for the
+   * partition. A multi-tenant application can run the transaction in the database or schema of one
+   * tenant. The row does not exist there, so the result is then false.
    */
   boolean isVisible(TopicPartition partition) throws SQLException;
 
-  /** Empties the range of offsets in flight in this run's rows of these partitions, so that an orderly stop does not look like a crash. */
+  /**
+   * Empties the range of offsets in flight in this run's rows of these partitions, so that an
+   * orderly stop does not look like a crash.
+   */
   void cancel(Set<TopicPartition> partitions) throws SQLException;
 }

@@ -6,7 +6,11 @@ import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 import org.outboxconnect.client.consumer.internal.Identity;
 
-/** Accesses the column {@code retry} of {@code inbox_parked}, the table that has a row for each dead letter. An operator requests a redrive by setting the column to {@code requested}. The consumer then <em>claims</em> the record by setting the column to {@code running}. */
+/**
+ * Accesses the column {@code retry} of {@code inbox_parked}, the table that has a row for each dead
+ * letter. An operator requests a redrive by setting the column to {@code requested}. The consumer
+ * then <em>claims</em> the record by setting the column to {@code running}.
+ */
 public interface RetryRequests {
 
   /**
@@ -16,10 +20,13 @@ public interface RetryRequests {
   int MAX_CLAIMED = 10_000;
 
   /**
-   * Marks the requested records of these partitions as running, and returns them. The caller must commit the claim before it processes the records. If a record then crashes the process, its request is already used up, so the record is not retried after every restart.
+   * Marks the requested records of these partitions as running, and returns them. The caller must
+   * commit the claim before it processes the records. If a record then crashes the process, its
+   * request is already used up, so the record is not retried after every restart.
    *
    * <p>The result includes the later dead letters of the same key that wait behind a requested
-   * record. Such a dead letter may have arrived after the operator's request. If it were left out, it would remain a dead letter, and new records of its key would again have to wait behind it.
+   * record. Such a dead letter may have arrived after the operator's request. If it were left out,
+   * it would remain a dead letter, and new records of its key would again have to wait behind it.
    *
    * @param all whether to begin by requesting every record for which a retry could succeed
    */

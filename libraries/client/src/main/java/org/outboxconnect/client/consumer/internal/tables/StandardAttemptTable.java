@@ -12,7 +12,10 @@ import org.outboxconnect.client.consumer.internal.RetryState;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
-/** Implements {@link AttemptTable}, which counts the attempts to process a record, for the SQL databases other than PostgreSQL. */
+/**
+ * Implements {@link AttemptTable}, which counts the attempts to process a record, for the SQL
+ * databases other than PostgreSQL.
+ */
 record StandardAttemptTable(Sql sql, ConsumerRows rows) implements AttemptTable {
 
   @Override
@@ -44,7 +47,8 @@ record StandardAttemptTable(Sql sql, ConsumerRows rows) implements AttemptTable 
     for (Received record : records) {
       String from = " FROM " + rows.table("attempt") + RECORD;
       List<?> key = rows.key(record.position());
-      // Delete the row only if it exists. A DELETE that finds no row makes MySQL's InnoDB take a gap lock in the index, which blocks the inserts of other transactions.
+      // Delete the row only if it exists. A DELETE that finds no row makes MySQL's InnoDB take a
+      // gap lock in the index, which blocks the inserts of other transactions.
       if (sql.number("SELECT attempts" + from, key).isPresent()) {
         sql.update("DELETE" + from, key);
       }
@@ -52,7 +56,8 @@ record StandardAttemptTable(Sql sql, ConsumerRows rows) implements AttemptTable 
   }
 
   /**
-   * Reads the record's attempt count and last error. The query compares the message ID as well as the offset, because a recreated topic has other messages at the same offsets.
+   * Reads the record's attempt count and last error. The query compares the message ID as well as
+   * the offset, because a recreated topic has other messages at the same offsets.
    */
   private Optional<RetryState> read(Received record) throws SQLException {
     return sql
@@ -69,7 +74,8 @@ record StandardAttemptTable(Sql sql, ConsumerRows rows) implements AttemptTable 
   }
 
   /**
-   * Inserts or updates the record's row. The insert is tried first. An UPDATE that finds no row makes InnoDB take a gap lock in the index, which blocks the inserts of other transactions.
+   * Inserts or updates the record's row. The insert is tried first. An UPDATE that finds no row
+   * makes InnoDB take a gap lock in the index, which blocks the inserts of other transactions.
    */
   private void write(Received record, RetryState state) throws SQLException {
     List<?> values =

@@ -20,7 +20,10 @@ import org.outboxconnect.contract.internal.MovedOffsets;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
-/** Implements {@link ParkedTable}, which has a row for each dead letter, for the SQL databases other than PostgreSQL. */
+/**
+ * Implements {@link ParkedTable}, which has a row for each dead letter, for the SQL databases other
+ * than PostgreSQL.
+ */
 final class StandardParkedTable extends ParkedTable {
 
   private final Sql sql;
@@ -30,7 +33,10 @@ final class StandardParkedTable extends ParkedTable {
     this.sql = sql;
   }
 
-  /** Returns the hash of a record's key. The table indexes this hash instead of the key, because a long key would not fit into the index. */
+  /**
+   * Returns the hash of a record's key. The table indexes this hash instead of the key, because a
+   * long key would not fit into the index.
+   */
   private static String hash(String key) {
     return Hex.sha256(key.getBytes(StandardCharsets.UTF_8));
   }
@@ -61,7 +67,10 @@ final class StandardParkedTable extends ParkedTable {
     return found;
   }
 
-  /** Finds the earliest dead letter of each record's key. The result has one row for each topic and partition in which the key has dead letters. */
+  /**
+   * Finds the earliest dead letter of each record's key. The result has one row for each topic and
+   * partition in which the key has dead letters.
+   */
   private List<Row> firsts(List<Received> records) throws SQLException {
     Map<String, String> keys = new HashMap<>();
     records.forEach(
@@ -134,8 +143,8 @@ final class StandardParkedTable extends ParkedTable {
   }
 
   /**
-   * Locks the record's row. The query compares the message ID as well as the offset, because a recreated topic has other
-   * records at the same offsets.
+   * Locks the record's row. The query compares the message ID as well as the offset, because a
+   * recreated topic has other records at the same offsets.
    */
   @Override
   public Optional<RecordPosition> lock(Received record) throws SQLException {
@@ -158,8 +167,9 @@ final class StandardParkedTable extends ParkedTable {
   }
 
   /**
-   * Whether the record's key has a dead letter that precedes the given row. This method also searches the topic's other partitions, because a key
-   * can have rows in two partitions after partitions were added to the topic.
+   * Whether the record's key has a dead letter that precedes the given row. This method also
+   * searches the topic's other partitions, because a key can have rows in two partitions after
+   * partitions were added to the topic.
    */
   @Override
   public boolean hasEarlier(Received record, RecordPosition row) throws SQLException {

@@ -21,13 +21,21 @@ import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
-/** Implements {@link ProgressTable} for the SQL databases other than PostgreSQL. A partition's row holds the range of offsets that are in flight, which means that the consumer has begun but not finished processing them. */
+/**
+ * Implements {@link ProgressTable} for the SQL databases other than PostgreSQL. A partition's row
+ * holds the range of offsets that are in flight, which means that the consumer has begun but not
+ * finished processing them.
+ */
 record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTable {
 
   private record Row(TopicPartition partition, Range unfinished, UUID run) {}
 
   /**
-   * Marks the batch as in flight, and returns the previous state. There is one exception. If the batch overlaps an earlier batch that a crash has interrupted, the consumer processes the records individually, and the table {@code inbox_attempt} tracks which record is in flight. This method then leaves the rows of the interrupted partitions unchanged, and stores an empty range for the other partitions.
+   * Marks the batch as in flight, and returns the previous state. There is one exception. If the
+   * batch overlaps an earlier batch that a crash has interrupted, the consumer processes the
+   * records individually, and the table {@code inbox_attempt} tracks which record is in flight.
+   * This method then leaves the rows of the interrupted partitions unchanged, and stores an empty
+   * range for the other partitions.
    */
   @Override
   public List<Progress> begin(Map<TopicPartition, Range> ranges, List<Received> records)
@@ -112,7 +120,9 @@ record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTabl
               + " THEN "
               + ends.get(partition)
               + " ELSE %1$s END";
-      // If the UPDATE reports no row, check whether a matching row exists. Some drivers do not count a row that already had the new values. If no row matches, the database has lost committed transactions, for example in a restore.
+      // If the UPDATE reports no row, check whether a matching row exists. Some drivers do not
+      // count a row that already had the new values. If no row matches, the database has lost
+      // committed transactions, for example in a restore.
       if (sql.update(
                   "UPDATE %s SET %s, %s%s"
                       .formatted(

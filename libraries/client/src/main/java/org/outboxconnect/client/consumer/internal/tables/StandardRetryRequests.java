@@ -15,7 +15,12 @@ import org.outboxconnect.contract.internal.MovedOffsets;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
-/** Implements {@link RetryRequests} for the SQL databases other than PostgreSQL. Each dead letter has a row in {@code inbox_parked}. An operator requests a redrive by setting the row's column {@code retry} to {@code requested}. The consumer then claims the row by setting that column to {@code running}. */
+/**
+ * Implements {@link RetryRequests} for the SQL databases other than PostgreSQL. Each dead letter
+ * has a row in {@code inbox_parked}. An operator requests a redrive by setting the row's column
+ * {@code retry} to {@code requested}. The consumer then claims the row by setting that column to
+ * {@code running}.
+ */
 record StandardRetryRequests(Sql sql, ConsumerRows rows) implements RetryRequests {
 
   @Override
@@ -23,7 +28,9 @@ record StandardRetryRequests(Sql sql, ConsumerRows rows) implements RetryRequest
       throws SQLException {
     finish(partitions); // Release the rows that a crashed process has left marked as running.
     if (all) {
-      // Request a retry of every dead letter whose processing failed, or that waits behind an earlier dead letter of its key. Omit unreadable records, because they would fail again. Omit records that have crashed the process, because they could crash it again.
+      // Request a retry of every dead letter whose processing failed, or that waits behind an
+      // earlier dead letter of its key. Omit unreadable records, because they would fail again.
+      // Omit records that have crashed the process, because they could crash it again.
       change(partitions, "retry IS NULL AND reason IN ('failed', 'waits')", "requested");
     }
     Set<Identity> claimed = claimUpTo(MAX_CLAIMED, partitions);
@@ -37,7 +44,11 @@ record StandardRetryRequests(Sql sql, ConsumerRows rows) implements RetryRequest
   }
 
   /**
-   * Requests a retry of the dead letters that wait behind a claimed row of the same key. Only rows at higher offsets than the claimed row are requested. Requesting earlier rows too could cause an endless loop: suppose that a key has more rows than one redrive can claim, and that its records keep failing. Each redrive would then request the rows that the previous redrive had just tried.
+   * Requests a retry of the dead letters that wait behind a claimed row of the same key. Only rows
+   * at higher offsets than the claimed row are requested. Requesting earlier rows too could cause
+   * an endless loop: suppose that a key has more rows than one redrive can claim, and that its
+   * records keep failing. Each redrive would then request the rows that the previous redrive had
+   * just tried.
    */
   private void requestWaiting(Collection<TopicPartition> partitions) throws SQLException {
     for (List<Object> first :
@@ -92,7 +103,8 @@ record StandardRetryRequests(Sql sql, ConsumerRows rows) implements RetryRequest
 
   @Override
   public void finish(Collection<TopicPartition> partitions) throws SQLException {
-    // Run the UPDATE only if a row is marked as running, which is rare. An UPDATE that finds no row makes MySQL's InnoDB take gap locks in the index.
+    // Run the UPDATE only if a row is marked as running, which is rare. An UPDATE that finds no row
+    // makes MySQL's InnoDB take gap locks in the index.
     if (running(partitions) > 0) {
       change(partitions, "retry = 'running'", null);
     }

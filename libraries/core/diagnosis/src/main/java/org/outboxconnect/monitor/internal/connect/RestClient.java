@@ -27,12 +27,15 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
  * and fails over to the next worker if that worker is unreachable or reports a server error. Not
  * thread-safe.
  *
- * <p>The client does not follow redirects, so that a response cannot make it send the password to another host. It does not need redirects, because workers forward requests among themselves.
+ * <p>The client does not follow redirects, so that a response cannot make it send the password to
+ * another host. It does not need redirects, because workers forward requests among themselves.
  */
 public final class RestClient {
 
   /**
-   * The maximum size of a response to the monitor's periodic requests (its polls). The limit allows a listing of several hundred connectors, and keeps a larger response from exhausting the monitor's heap.
+   * The maximum size of a response to the monitor's periodic requests (its polls). The limit allows
+   * a listing of several hundred connectors, and keeps a larger response from exhausting the
+   * monitor's heap.
    */
   private static final long MAX_POLL_BYTES = 4L << 20;
 
@@ -78,7 +81,9 @@ public final class RestClient {
   }
 
   /**
-   * Sends one request to one worker, and returns its response whatever the status. After a failure, this method does not try another worker, because the first worker may already have carried out a request that changes something.
+   * Sends one request to one worker, and returns its response whatever the status. After a failure,
+   * this method does not try another worker, because the first worker may already have carried out
+   * a request that changes something.
    *
    * @param json the request's body; null for none
    */
@@ -130,7 +135,8 @@ public final class RestClient {
   }
 
   /**
-   * The URL of the worker that answered last. It contains no user name or password, because the configuration does not allow them in a worker's URL.
+   * The URL of the worker that answered last. It contains no user name or password, because the
+   * configuration does not allow them in a worker's URL.
    */
   public String url() {
     return workers.get(preferred).toString().replaceFirst("/+$", "");
@@ -140,7 +146,10 @@ public final class RestClient {
     return URI.create(url() + path);
   }
 
-  /** The result of one request. {@code isAlive} is true if the worker answered with a status below 500, even if it rejected the request. */
+  /**
+   * The result of one request. {@code isAlive} is true if the worker answered with a status below
+   * 500, even if it rejected the request.
+   */
   private record Response(boolean isAlive, Reading<byte[]> body) {}
 
   private Response ask(HttpRequest request, TimeLeft time) {

@@ -15,7 +15,8 @@ import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.contract.internal.TopicNaming;
 
 /**
- * Interprets the settings of a Kafka Connect connector. For a setting that is missing, it uses the default of the connector's class.
+ * Interprets the settings of a Kafka Connect connector. For a setting that is missing, it uses the
+ * default of the connector's class.
  *
  * @param settings the connector's settings. They may contain secrets, and references to config
  *     providers, which only a Kafka Connect worker can resolve
@@ -24,7 +25,10 @@ public record ConnectorModel(Map<String, String> settings) {
 
   private static final Pattern REFERENCE = Pattern.compile("\\$\\{[^}:]+:[^}]*}");
 
-  /** The kind of connector. It follows from the setting {@code connector.class}, which can hold a full class name or one of the short aliases that Kafka Connect accepts. */
+  /**
+   * The kind of connector. It follows from the setting {@code connector.class}, which can hold a
+   * full class name or one of the short aliases that Kafka Connect accepts.
+   */
   public enum Kind {
     CDC,
     POLLING,
@@ -42,12 +46,18 @@ public record ConnectorModel(Map<String, String> settings) {
     return REFERENCE.matcher(value).find();
   }
 
-  /** Whether a setting has this value, or refers to a config provider and so could have this value on the worker. */
+  /**
+   * Whether a setting has this value, or refers to a config provider and so could have this value
+   * on the worker.
+   */
   public static boolean mayEqual(String setting, String value) {
     return setting.equals(value) || isReference(setting);
   }
 
-  /** Splits a comma-separated list into its elements. A comma after a backslash is part of an element, not a separator. */
+  /**
+   * Splits a comma-separated list into its elements. A comma after a backslash is part of an
+   * element, not a separator.
+   */
   public static List<String> split(String list) {
     return Arrays.stream(list.split("(?<!\\\\),"))
         .map(String::strip)
@@ -55,7 +65,10 @@ public record ConnectorModel(Map<String, String> settings) {
         .toList();
   }
 
-  /** Returns a setting's value without surrounding whitespace, or the fallback if the key is not set. */
+  /**
+   * Returns a setting's value without surrounding whitespace, or the fallback if the key is not
+   * set.
+   */
   public String setting(String key, String fallback) {
     String value = settings.get(key);
     return value == null ? fallback : value.strip();
@@ -87,7 +100,10 @@ public record ConnectorModel(Map<String, String> settings) {
     return kind() == Kind.CDC || isDebezium();
   }
 
-  /** Whether the connector belongs to Outbox Connect, or is Debezium's connector with an SMT of Outbox Connect. */
+  /**
+   * Whether the connector belongs to Outbox Connect, or is Debezium's connector with an SMT of
+   * Outbox Connect.
+   */
   public boolean isOurs() {
     return isDebezium()
         ? transforms().stream().anyMatch(smt -> smt.type().matches("Outbox(Guard|Headers|Message)"))
@@ -126,17 +142,26 @@ public record ConnectorModel(Map<String, String> settings) {
     return isOutboxConverter("value.converter");
   }
 
-  /** Whether the setting with this key, such as {@code key.converter}, names {@code OutboxConverter}. */
+  /**
+   * Whether the setting with this key, such as {@code key.converter}, names {@code
+   * OutboxConverter}.
+   */
   public boolean isOutboxConverter(String key) {
     return setting(key, "").matches("(org\\.outboxconnect\\.connect\\.)?Outbox(Converter)?");
   }
 
-  /** Returns the unparsed value of the setting {@code explicit.topics}. It lists the topics that an event may name as its destination, in place of the topic of its aggregate type. */
+  /**
+   * Returns the unparsed value of the setting {@code explicit.topics}. It lists the topics that an
+   * event may name as its destination, in place of the topic of its aggregate type.
+   */
   public String explicitTopics() {
     return setting(ruleKey(ExplicitTopics.KEY), "");
   }
 
-  /** Returns the keys of the converter settings that should name {@code OutboxConverter}, but do not. A connector with {@link #explicitTopics} needs that converter for both keys and values. */
+  /**
+   * Returns the keys of the converter settings that should name {@code OutboxConverter}, but do
+   * not. A connector with {@link #explicitTopics} needs that converter for both keys and values.
+   */
   public List<String> missingConverters() {
     return Stream.of("key.converter", "value.converter")
         .filter(key -> !explicitTopics().isEmpty() && !isOutboxConverter(key))
@@ -149,7 +174,8 @@ public record ConnectorModel(Map<String, String> settings) {
   }
 
   /**
-   * Whether the connector's producer has the interceptor {@code OutboxInterceptor}. That interceptor lets a task query Kafka with the same identity as the task's producer.
+   * Whether the connector's producer has the interceptor {@code OutboxInterceptor}. That
+   * interceptor lets a task query Kafka with the same identity as the task's producer.
    */
   public boolean hasOutboxInterceptor() {
     return setting("producer.override.interceptor.classes", "").contains("OutboxInterceptor");
@@ -160,7 +186,10 @@ public record ConnectorModel(Map<String, String> settings) {
     return plugins("transforms");
   }
 
-  /** Returns the plugins that the given setting lists. That setting is either {@code transforms} or {@code predicates}. */
+  /**
+   * Returns the plugins that the given setting lists. That setting is either {@code transforms} or
+   * {@code predicates}.
+   */
   public List<Plugin> plugins(String list) {
     return split(setting(list, "")).stream().map(alias -> new Plugin(this, list, alias)).toList();
   }
@@ -180,7 +209,8 @@ public record ConnectorModel(Map<String, String> settings) {
   }
 
   /**
-   * Returns the topic to which the events of an aggregate type are sent. It applies the routing of the SMTs {@code EventRouter} and {@code RegexRouter}, if the connector has them.
+   * Returns the topic to which the events of an aggregate type are sent. It applies the routing of
+   * the SMTs {@code EventRouter} and {@code RegexRouter}, if the connector has them.
    *
    * @throws IllegalArgumentException if a router's settings are invalid or unresolved
    */
@@ -227,13 +257,18 @@ public record ConnectorModel(Map<String, String> settings) {
   }
 
   /**
-   * Returns the reason why this connector, which reads a slot, cannot use {@code on.violation=park}. The reason is worded as a clause for an error message. The result is empty if the connector can use that policy.
+   * Returns the reason why this connector, which reads a slot, cannot use {@code
+   * on.violation=park}. The reason is worded as a clause for an error message. The result is empty
+   * if the connector can use that policy.
    */
   public Optional<String> parkingObstacle() {
     return new Routing(this).parkingObstacle();
   }
 
-  /** Whether the connector has no SMTs other than those of Outbox Connect and Debezium's {@code EventRouter}. */
+  /**
+   * Whether the connector has no SMTs other than those of Outbox Connect and Debezium's {@code
+   * EventRouter}.
+   */
   public boolean hasOnlyKnownSmts() {
     return new Routing(this).hasOnlyKnownSmts();
   }
@@ -246,7 +281,10 @@ public record ConnectorModel(Map<String, String> settings) {
     return new Routing(this).isPredictable();
   }
 
-  /** The topic to which {@code OutboxGuard} sends invalid events with {@code on.violation=quarantine}. */
+  /**
+   * The topic to which {@code OutboxGuard} sends invalid events with {@code
+   * on.violation=quarantine}.
+   */
   public String quarantineTopic() {
     return setting(ruleKey("quarantine.topic"), "outbox.quarantine");
   }
@@ -263,7 +301,9 @@ public record ConnectorModel(Map<String, String> settings) {
 
   /**
    * Returns the key of the Debezium include or exclude list that filters out this name, if any. An
-   * include list wins over an exclude list. The result is empty if the list refers to a config provider, which only the worker can resolve, or if the list has an invalid pattern, which Debezium rejects.
+   * include list wins over an exclude list. The result is empty if the list refers to a config
+   * provider, which only the worker can resolve, or if the list has an invalid pattern, which
+   * Debezium rejects.
    *
    * @param level {@code schema}, {@code table} or {@code message.prefix}
    */
@@ -295,7 +335,8 @@ public record ConnectorModel(Map<String, String> settings) {
    *
    * @param server the value of {@code server} in the offset's source partition, which is the {@code
    *     topic.prefix} under which the offset was stored
-   * @param offsets how many offsets Connect has stored for the connector. If the current {@code topic.prefix} is unknown, an offset is assumed to apply only if no other offset is stored.
+   * @param offsets how many offsets Connect has stored for the connector. If the current {@code
+   *     topic.prefix} is unknown, an offset is assumed to apply only if no other offset is stored.
    */
   public boolean resumesFrom(@Nullable String server, int offsets) {
     String prefix = setting("topic.prefix", "");

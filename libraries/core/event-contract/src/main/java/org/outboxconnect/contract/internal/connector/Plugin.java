@@ -6,20 +6,27 @@ import java.util.TreeMap;
 /**
  * An SMT or a predicate of a connector.
  *
- * @param list the connector's setting that lists the plugin's alias: {@code transforms} or {@code predicates}
+ * @param list the connector's setting that lists the plugin's alias: {@code transforms} or {@code
+ *     predicates}
  */
 public record Plugin(ConnectorModel connector, String list, String alias) {
 
   /** The simple class name of Debezium's SMT that routes outbox events to topics. */
   public static final String ROUTER = "EventRouter";
 
-  /** Returns the plugin's simple class name, which Connect also accepts in place of the full name. The result is empty if the class is not set, or comes from a config provider. */
+  /**
+   * Returns the plugin's simple class name, which Connect also accepts in place of the full name.
+   * The result is empty if the class is not set, or comes from a config provider.
+   */
   public String type() {
     String type = setting("type", "");
     return ConnectorModel.isReference(type) ? "" : type.substring(type.lastIndexOf('.') + 1);
   }
 
-  /** The prefix of this plugin's keys in the connector's settings, such as {@code transforms.guard.}. */
+  /**
+   * The prefix of this plugin's keys in the connector's settings, such as {@code
+   * transforms.guard.}.
+   */
   public String prefix() {
     return list + "." + alias + ".";
   }
@@ -34,7 +41,10 @@ public record Plugin(ConnectorModel connector, String list, String alias) {
     return connector.setting(key(name), fallback);
   }
 
-  /** Returns this SMT's predicate. If the SMT has no predicate, the result has an empty {@link #type}. */
+  /**
+   * Returns this SMT's predicate. If the SMT has no predicate, the result has an empty {@link
+   * #type}.
+   */
   public Plugin predicate() {
     return new Plugin(connector, "predicates", setting("predicate", ""));
   }

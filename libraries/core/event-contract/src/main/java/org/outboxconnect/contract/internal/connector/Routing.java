@@ -41,7 +41,9 @@ record Routing(ConnectorModel connector) {
   }
 
   /**
-   * Whether the SMT's type or settings show that it chooses topics or partitions. The check relies on class names such as {@code RegexRouter}, so it misses an SMT that reroutes under an unrelated name. The task detects such an SMT later, while it is running.
+   * Whether the SMT's type or settings show that it chooses topics or partitions. The check relies
+   * on class names such as {@code RegexRouter}, so it misses an SMT that reroutes under an
+   * unrelated name. The task detects such an SMT later, while it is running.
    */
   private static boolean reroutes(Plugin smt) {
     return smt.type().equals(Plugin.ROUTER)

@@ -4,7 +4,10 @@ import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** Extracts the cause of a failure from the stack trace that Kafka Connect reports for a failed connector or task. */
+/**
+ * Extracts the cause of a failure from the stack trace that Kafka Connect reports for a failed
+ * connector or task.
+ */
 public final class Traces {
 
   private static final int MAX_LINE = 2_000;
@@ -13,7 +16,10 @@ public final class Traces {
   private static final Pattern CLASS =
       Pattern.compile("^(?:Caused by: )?((?:\\w++\\.)++[A-Z][\\w$]++)(?=:|$)");
 
-  /** Matches error messages of Kafka and PostgreSQL that are safe to show, because they quote only a topic or a role. */
+  /**
+   * Matches error messages of Kafka and PostgreSQL that are safe to show, because they quote only a
+   * topic or a role.
+   */
   private static final Pattern HARMLESS =
       Pattern.compile(
           "Not authorized to access topics: \\[[\\w., -]*]|password authentication failed for user \"[^\"]*\"");
@@ -22,9 +28,9 @@ public final class Traces {
 
   /**
    * Returns the cause of the failure on one line; empty if the trace has none. It prefers a message
-   * of Outbox Connect, which it recognizes by the text "[Hint: ". The second choice is a message that is
-   * known to be harmless, and the last choice is the class name of the innermost exception. Other
-   * messages are never returned, because they can quote a payload or a secret.
+   * of Outbox Connect, which it recognizes by the text "[Hint: ". The second choice is a message
+   * that is known to be harmless, and the last choice is the class name of the innermost exception.
+   * Other messages are never returned, because they can quote a payload or a secret.
    */
   public static String cause(String trace) {
     List<String> lines =

@@ -8,7 +8,9 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * Decides which changes of a slot can be events. The connector and {@code outboxctl spill} both use this class, because they must agree. If a spill dropped a change that the connector considers an event, the connector could never deliver that event.
+ * Decides which changes of a slot can be events. The connector and {@code outboxctl spill} both use
+ * this class, because they must agree. If a spill dropped a change that the connector considers an
+ * event, the connector could never deliver that event.
  */
 public final class OutboxChanges {
 
@@ -16,14 +18,21 @@ public final class OutboxChanges {
       List.of("id", "aggregate_type", "aggregate_id", "event_type", "payload", "headers");
 
   private static final String PREFIX = "outbox.";
-  /** How many characters of a logical decoding message's prefix are kept. The prefix of every outbox is shorter. */
+
+  /**
+   * How many characters of a logical decoding message's prefix are kept. The prefix of every outbox
+   * is shorter.
+   */
   private static final int MAX_PREFIX = 200;
 
   /**
    * Tests whether a table is an adopted table, or an archive of one. An adopted table is an
    * application's own table with a trigger that forwards each insert to an outbox, so its events
    * arrive through that outbox. An archive is a table with the same event columns, but without the
-   * outbox's column {@code position}. An archive is recognized only if the publication covers all tables. Any other publication may have a column list that omits {@code position} from an outbox's changes. A publication of all tables has no column lists, so a change without {@code position} cannot come from an outbox.
+   * outbox's column {@code position}. An archive is recognized only if the publication covers all
+   * tables. Any other publication may have a column list that omits {@code position} from an
+   * outbox's changes. A publication of all tables has no column lists, so a change without {@code
+   * position} cannot come from an outbox.
    */
   private static final String ADOPTED =
       """
@@ -36,7 +45,8 @@ public final class OutboxChanges {
   private OutboxChanges() {}
 
   /**
-   * Whether the rows of a table that no registry lists can be events. Such rows can be events because the slot can still hold the rows of an outbox that was renamed, replaced or dropped.
+   * Whether the rows of a table that no registry lists can be events. Such rows can be events
+   * because the slot can still hold the rows of an outbox that was renamed, replaced or dropped.
    */
   public static boolean mayBeOutbox(
       Connection database,
@@ -70,7 +80,9 @@ public final class OutboxChanges {
   }
 
   /**
-   * Shortens a message's prefix to the part that decides which outbox the message belongs to. The limit is needed because any database role can write a message with a very long prefix, and the connector caches its decision for each prefix.
+   * Shortens a message's prefix to the part that decides which outbox the message belongs to. The
+   * limit is needed because any database role can write a message with a very long prefix, and the
+   * connector caches its decision for each prefix.
    */
   public static String significantPart(String prefix) {
     return prefix.substring(0, Math.min(prefix.length(), MAX_PREFIX));

@@ -8,13 +8,18 @@ import java.util.stream.Collectors;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * A set of PostgreSQL settings for a connection that Outbox Connect opens. Every set extends {@link #BASE}, which overrides some defaults of the database or role. Those defaults are chosen for the user's applications, and may not suit Outbox Connect. Immutable.
+ * A set of PostgreSQL settings for a connection that Outbox Connect opens. Every set extends {@link
+ * #BASE}, which overrides some defaults of the database or role. Those defaults are chosen for the
+ * user's applications, and may not suit Outbox Connect. Immutable.
  */
 public final class SessionSettings {
 
   /**
-   * The FROM clause of the statement with which a relay registers. The clause's only parameter is the relay's {@code explicit.topics}, which lists the topics that an event may name as its destination. The clause stores that list in a transaction-local setting, from which the registration function reads it. The function of an earlier schema version ignores that setting. A relay of an earlier release omits
-   * this clause, and so declares no topics.
+   * The FROM clause of the statement with which a relay registers. The clause's only parameter is
+   * the relay's {@code explicit.topics}, which lists the topics that an event may name as its
+   * destination. The clause stores that list in a transaction-local setting, from which the
+   * registration function reads it. The function of an earlier schema version ignores that setting.
+   * A relay of an earlier release omits this clause, and so declares no topics.
    */
   public static final String DECLARE_TOPICS =
       "pg_catalog.set_config('outbox.explicit_topics', ?, true)";
@@ -35,15 +40,19 @@ public final class SessionSettings {
           .with("default_transaction_isolation", "read committed");
 
   /**
-   * The settings for a connection on which a relay records its own progress and state. Commits on that connection do not wait for a synchronous
-   * standby, so that a failed standby cannot stop the relay.
+   * The settings for a connection on which a relay records its own progress and state. Commits on
+   * that connection do not wait for a synchronous standby, so that a failed standby cannot stop the
+   * relay.
    */
   public static final SessionSettings BOOKKEEPING =
       BASE.with("search_path", "pg_catalog")
           .with("default_transaction_read_only", "off")
           .with("synchronous_commit", "local");
 
-  /** The statement that applies the settings. Its join with {@code pg_settings} skips the settings that this server version lacks. */
+  /**
+   * The statement that applies the settings. Its join with {@code pg_settings} skips the settings
+   * that this server version lacks.
+   */
   private static final String SET =
       """
       SELECT pg_catalog.count(pg_catalog.set_config(name, value, false))
@@ -64,7 +73,10 @@ public final class SessionSettings {
     return new SessionSettings(changed);
   }
 
-  /** Applies the settings for the rest of the connection's session. Use it only on a connection that no other application shares. */
+  /**
+   * Applies the settings for the rest of the connection's session. Use it only on a connection that
+   * no other application shares.
+   */
   public void apply(Connection connection) throws SQLException {
     run(connection, SET);
   }
@@ -91,13 +103,18 @@ public final class SessionSettings {
         values.values().toArray(String[]::new));
   }
 
-  /** Formats the settings as a value for the JDBC driver's property {@code options}. It includes only the settings that every supported PostgreSQL version knows. */
+  /**
+   * Formats the settings as a value for the JDBC driver's property {@code options}. It includes
+   * only the settings that every supported PostgreSQL version knows.
+   */
   public String startupOptions() {
     return startupOptions(14);
   }
 
   /**
-   * Formats the settings as a value for the JDBC driver's property {@code options}. It includes only the settings that the given PostgreSQL version knows, because a server refuses a login with an unknown setting.
+   * Formats the settings as a value for the JDBC driver's property {@code options}. It includes
+   * only the settings that the given PostgreSQL version knows, because a server refuses a login
+   * with an unknown setting.
    */
   public String startupOptions(int serverMajor) {
     return values.entrySet().stream()

@@ -70,7 +70,8 @@ public final class AgentSpans {
    * Starts the span in which a consumer handles a record.
    *
    * @param attributes the span's attributes, each a string or a long
-   * @param continuesTrace true to continue the trace that the headers name; false to start a new trace that only links to that trace
+   * @param continuesTrace true to continue the trace that the headers name; false to start a new
+   *     trace that only links to that trace
    */
   public Span consumer(
       String name,
@@ -98,7 +99,10 @@ public final class AgentSpans {
     return builder;
   }
 
-  /** A span that is the current span of the thread that started it. Closing this object ends the span. */
+  /**
+   * A span that is the current span of the thread that started it. Closing this object ends the
+   * span.
+   */
   public final class Span implements Scope {
 
     private final Object span;

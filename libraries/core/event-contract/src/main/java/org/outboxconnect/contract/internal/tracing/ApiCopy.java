@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * Gives reflective access to the classes of one copy of OpenTelemetry's API. A JVM can have two
  * copies: the application's, and a renamed copy in OpenTelemetry's Java agent.
  *
- * @param prefix the part of this copy's class names that precedes {@code api.} or {@code context.}, such as {@code io.opentelemetry.}
+ * @param prefix the part of this copy's class names that precedes {@code api.} or {@code context.},
+ *     such as {@code io.opentelemetry.}
  */
 public record ApiCopy(ClassLoader loader, String prefix) {
 
@@ -22,7 +23,8 @@ public record ApiCopy(ClassLoader loader, String prefix) {
   }
 
   /**
-   * Returns the Java agent's own copy, which the agent puts on the bootstrap class path with different package names.
+   * Returns the Java agent's own copy, which the agent puts on the bootstrap class path with
+   * different package names.
    */
   public static ApiCopy ofAgent(ClassLoader loader) {
     return new ApiCopy(loader, USUAL + "javaagent.shaded." + USUAL);

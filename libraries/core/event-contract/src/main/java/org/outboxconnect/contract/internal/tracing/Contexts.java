@@ -25,7 +25,9 @@ public final class Contexts {
   }
 
   /**
-   * Collects the headers that an OpenTelemetry propagator writes. The method {@link #set}, which fills the map, receives its arguments as plain objects and has to cast them. Wrapping the map in this record avoids an unchecked cast to a generic map.
+   * Collects the headers that an OpenTelemetry propagator writes. The method {@link #set}, which
+   * fills the map, receives its arguments as plain objects and has to cast them. Wrapping the map
+   * in this record avoids an unchecked cast to a generic map.
    */
   private record Collected(Map<String, String> headers) {}
 
@@ -83,7 +85,10 @@ public final class Contexts {
     return null;
   }
 
-  /** Makes the span that the header {@code traceparent} names the current span, until the returned scope is closed. The header {@code baggage} is ignored. */
+  /**
+   * Makes the span that the header {@code traceparent} names the current span, until the returned
+   * scope is closed. The header {@code baggage} is ignored.
+   */
   public Scope enter(Headers headers) {
     return makeCurrent(withTrace(root, headers));
   }

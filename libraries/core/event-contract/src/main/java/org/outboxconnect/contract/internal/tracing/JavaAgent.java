@@ -39,9 +39,10 @@ public final class JavaAgent {
   }
 
   /**
-   * Opens a scope in which the agent starts no spans. Without it, the agent would start a trace for each database statement that Outbox Connect runs in the background. Do not
-   * call the application's code while the returned scope is open, because the spans of that code
-   * would be lost.
+   * Opens a scope in which the agent starts no spans. Without it, the agent would start a trace for
+   * each database statement that Outbox Connect runs in the background. Do not call the
+   * application's code while the returned scope is open, because the spans of that code would be
+   * lost.
    */
   public static Scope untraced() {
     return RUNNING.map(agent -> agent.contexts.makeCurrent(agent.untraced)).orElse(Scope.NONE);

@@ -25,9 +25,11 @@ public final class ExistingTopics {
     boolean lacksPartition(String topic, int partition);
 
     /**
-     * Returns the violation if the topic's settings will certainly make Kafka refuse the record. Returns null if Kafka may accept the record.
+     * Returns the violation if the topic's settings will certainly make Kafka refuse the record.
+     * Returns null if Kafka may accept the record.
      *
-     * @param value the record's value, encoded as the column {@code payload} stores it in the given format
+     * @param value the record's value, encoded as the column {@code payload} stores it in the given
+     *     format
      */
     default @Nullable Violation refusal(
         String topic, PayloadFormat format, String value, Envelope.@Nullable Original original) {

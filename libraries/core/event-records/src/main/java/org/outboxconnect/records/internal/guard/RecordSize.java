@@ -11,30 +11,39 @@ import org.outboxconnect.records.internal.row.Column;
 import org.outboxconnect.records.internal.row.OutboxRow;
 
 /**
- * Computes the size that a Kafka record has after Connect's converters have written its strings as UTF-8. The size includes the key, the
- * value, and each header's name and value. It also includes the length prefixes that Kafka writes before each header's name and value. For a small header, the two prefixes take two bytes together. The prefixes are negligible for a few
- * headers, but with a hundred thousand headers they could take the record over the producer's
- * limit. Kafka's fixed overhead per record is not counted.
+ * Computes the size that a Kafka record has after Connect's converters have written its strings as
+ * UTF-8. The size includes the key, the value, and each header's name and value. It also includes
+ * the length prefixes that Kafka writes before each header's name and value. For a small header,
+ * the two prefixes take two bytes together. The prefixes are negligible for a few headers, but with
+ * a hundred thousand headers they could take the record over the producer's limit. Kafka's fixed
+ * overhead per record is not counted.
  */
 public final class RecordSize {
 
-  /** The maximum number of UTF-8 bytes per Java char. A surrogate pair takes 4 bytes, but consists of two chars. */
+  /**
+   * The maximum number of UTF-8 bytes per Java char. A surrogate pair takes 4 bytes, but consists
+   * of two chars.
+   */
   private static final int LONGEST_CHARACTER = 3;
 
   /**
-   * An upper bound for the characters in the names of the headers that the relay itself adds, such as {@code eventId}, plus the value of the header {@code createdAt}.
+   * An upper bound for the characters in the names of the headers that the relay itself adds, such
+   * as {@code eventId}, plus the value of the header {@code createdAt}.
    */
   private static final int FIXED = 64;
 
   private RecordSize() {}
 
   /**
-   * Whether the character count alone proves that a record is small enough. If the result is false, the caller has to count the bytes. This shortcut exists because nearly all records are far below the limit, and counting bytes is the most expensive step of the check.
+   * Whether the character count alone proves that a record is small enough. If the result is false,
+   * the caller has to count the bytes. This shortcut exists because nearly all records are far
+   * below the limit, and counting bytes is the most expensive step of the check.
    */
   static boolean isSurelyWithin(long maxBytes, OutboxRow row, PriorHeaders given) {
     // Estimate the headers by the length of their JSON column, because a header with its length
     // prefixes is never longer than the JSON that it is read from. Count every column except the
-    // payload more than once, because the CloudEvents headers can repeat the values of those columns.
+    // payload more than once, because the CloudEvents headers can repeat the values of those
+    // columns.
     long repeatable =
         characters(row, Column.AGGREGATE_ID)
             + characters(row, Column.HEADERS)
@@ -50,7 +59,10 @@ public final class RecordSize {
     return text == null ? 0 : text.length();
   }
 
-  /** Returns the size in bytes of a row's record. The row must already have passed the other checks of {@link RowRules}. */
+  /**
+   * Returns the size in bytes of a row's record. The row must already have passed the other checks
+   * of {@link RowRules}.
+   */
   static long of(OutboxRow row, long valueBytes, HeaderSet headers, PriorHeaders given) {
     long[] added = {0};
     headers.forEach((name, value) -> added[0] += of(name, value));

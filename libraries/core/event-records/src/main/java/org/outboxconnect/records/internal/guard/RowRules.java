@@ -44,7 +44,8 @@ public final class RowRules {
    *
    * @param types which aggregate types are allowed; empty means all
    * @param pattern how topics are named
-   * @param explicit the topics that an event may name as its destination, in place of the topic of its aggregate type
+   * @param explicit the topics that an event may name as its destination, in place of the topic of
+   *     its aggregate type
    * @param quarantineTopic the quarantine topic, to which no event may be routed
    * @param maxBytes the limit for a record's key, value and headers together
    * @param selection which headers the record will have
@@ -65,7 +66,8 @@ public final class RowRules {
   }
 
   /**
-   * Checks that the topic pattern gives a valid topic for each listed type, that is, for each aggregate type that the settings allow.
+   * Checks that the topic pattern gives a valid topic for each listed type, that is, for each
+   * aggregate type that the settings allow.
    *
    * @throws ConfigException if a listed type gives an unusable topic name, if the pattern is a
    *     constant name that is unusable, or if the topics of two listed types collide because Kafka
@@ -170,7 +172,8 @@ public final class RowRules {
   }
 
   private @Nullable Violation brokenByTopic(String topic) {
-    // The cache of accepted topics is normally keyed by aggregate type. An explicit topic is cached under its name with a leading space, which no valid aggregate type contains.
+    // The cache of accepted topics is normally keyed by aggregate type. An explicit topic is cached
+    // under its name with a leading space, which no valid aggregate type contains.
     String key = " " + topic;
     if (topics.keptFor(key) != null) {
       return null;
@@ -189,7 +192,10 @@ public final class RowRules {
     return broken;
   }
 
-  /** Returns the topic of the row's aggregate type. Use it only for a valid row that does not name its own topic. */
+  /**
+   * Returns the topic of the row's aggregate type. Use it only for a valid row that does not name
+   * its own topic.
+   */
   public String topicOf(OutboxRow row) {
     String type = row.text(Column.AGGREGATE_TYPE);
     String kept = topics.keptFor(type);
@@ -226,7 +232,11 @@ public final class RowRules {
   }
 
   /**
-   * Builds the message for an aggregate type that the setting {@code aggregate.types} does not list. The message names the type's topic, because that topic may not have been created yet. The message quotes the type only if both the type and its topic are short enough. Checking only the topic would not be enough: if the topic pattern has no placeholder for the type, a type of any length gives a valid topic.
+   * Builds the message for an aggregate type that the setting {@code aggregate.types} does not
+   * list. The message names the type's topic, because that topic may not have been created yet. The
+   * message quotes the type only if both the type and its topic are short enough. Checking only the
+   * topic would not be enough: if the topic pattern has no placeholder for the type, a type of any
+   * length gives a valid topic.
    */
   private String unlisted(String type) {
     String topic = pattern.topicOf(type);
@@ -295,7 +305,10 @@ public final class RowRules {
     return json == null || isObject(json);
   }
 
-  /** Whether the text, which must be valid JSON, is an object. It only has to test the first character after any whitespace. */
+  /**
+   * Whether the text, which must be valid JSON, is an object. It only has to test the first
+   * character after any whitespace.
+   */
   private static boolean isObject(String json) {
     int at = 0;
     while (json.charAt(at) <= ' ') {

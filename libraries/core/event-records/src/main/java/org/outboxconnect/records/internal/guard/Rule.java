@@ -26,7 +26,8 @@ public enum Rule {
   MESSAGE("no setting accepts this message, and only outbox_emit should use this prefix");
 
   /**
-   * Holds a hint that several rules share. The hint cannot be a static field of the enum itself, because an enum's constants cannot refer to a field that is declared after them.
+   * Holds a hint that several rules share. The hint cannot be a static field of the enum itself,
+   * because an enum's constants cannot refer to a field that is declared after them.
    */
   private static final class Hints {
     static final String COLUMN =
@@ -42,14 +43,17 @@ public enum Rule {
   }
 
   /**
-   * Returns advice on how to fix a violation of this rule. The advice does not cover the alternative of quarantining the event. Error messages show this text
-   * as their hint.
+   * Returns advice on how to fix a violation of this rule. The advice does not cover the
+   * alternative of quarantining the event. Error messages show this text as their hint.
    */
   public String hint() {
     return hint;
   }
 
-  /** Returns the rule's name as record headers, metrics and error messages show it, such as {@code record-size}. */
+  /**
+   * Returns the rule's name as record headers, metrics and error messages show it, such as {@code
+   * record-size}.
+   */
   @Override
   public String toString() {
     return text;

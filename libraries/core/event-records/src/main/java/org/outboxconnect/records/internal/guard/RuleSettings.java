@@ -17,14 +17,18 @@ import org.outboxconnect.contract.internal.Topics;
 import org.outboxconnect.records.internal.header.HeaderSelection;
 
 /**
- * The settings of the {@link RowRules}, which validate each outbox row. Every plugin that has these settings gets their definitions from this class.
+ * The settings of the {@link RowRules}, which validate each outbox row. Every plugin that has these
+ * settings gets their definitions from this class.
  */
 public final class RuleSettings {
 
   /**
-   * The lowest value that {@code payload.max.bytes}, the size limit for records, may have. It is chosen so that a quarantine record, which carries an
-   * invalid event to the quarantine topic, always fits. That record has twelve parts, such as the row's columns and its table's name. Each part either has at most 150 bytes, or can be replaced by a text of at most that size. The name of the
-   * broken rule, the reason, and topic names of 249 characters together take less than 1,500 bytes.
+   * The lowest value that {@code payload.max.bytes}, the size limit for records, may have. It is
+   * chosen so that a quarantine record, which carries an invalid event to the quarantine topic,
+   * always fits. That record has twelve parts, such as the row's columns and its table's name. Each
+   * part either has at most 150 bytes, or can be replaced by a text of at most that size. The name
+   * of the broken rule, the reason, and topic names of 249 characters together take less than 1,500
+   * bytes.
    */
   public static final int LEAST_BYTES = 4_096;
 
@@ -157,7 +161,10 @@ public final class RuleSettings {
     return settings.getInt(SIZE_CONFIG);
   }
 
-  /** Returns the topics that an event may name as its destination, in place of the topic of its aggregate type. */
+  /**
+   * Returns the topics that an event may name as its destination, in place of the topic of its
+   * aggregate type.
+   */
   public static ExplicitTopics explicitTopics(AbstractConfig settings) {
     return parseTopics(ExplicitTopics.KEY, settings.getList(ExplicitTopics.KEY));
   }

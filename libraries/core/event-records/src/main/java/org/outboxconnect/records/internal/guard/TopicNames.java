@@ -7,8 +7,12 @@ import org.outboxconnect.contract.internal.Limits;
 import org.outboxconnect.contract.internal.Topics;
 
 /**
- * Checks that a topic name is valid, and does not collide with a name that is already in use. Two names collide if they differ only in dots and underscores. Accepted names are kept in a bounded cache: once it is full, new names are checked but not cached. If {@link ExistingTopics} cannot list Kafka's topics, this class knows only the cached names. It then misses a collision with a topic that was created before the task started. Kafka then refuses the new topic,
- * which fails the task.
+ * Checks that a topic name is valid, and does not collide with a name that is already in use. Two
+ * names collide if they differ only in dots and underscores. Accepted names are kept in a bounded
+ * cache: once it is full, new names are checked but not cached. If {@link ExistingTopics} cannot
+ * list Kafka's topics, this class knows only the cached names. It then misses a collision with a
+ * topic that was created before the task started. Kafka then refuses the new topic, which fails the
+ * task.
  *
  * <p>Thread-safe, unless two colliding names are first seen at the same moment. That cannot happen
  * in a task, which has only one thread.
@@ -42,7 +46,8 @@ final class TopicNames {
   }
 
   /**
-   * Returns the reason why the name cannot be used, or null if it can be used. A name cannot be used if it is invalid, is internal to Kafka, or collides with the quarantine topic.
+   * Returns the reason why the name cannot be used, or null if it can be used. A name cannot be
+   * used if it is invalid, is internal to Kafka, or collides with the quarantine topic.
    */
   @Nullable String faultOf(String topic) {
     if (!Topics.isLegal(topic)) {

@@ -28,8 +28,8 @@ public final class UnknownKeys {
   /**
    * Throws if the settings contain a key that the plugin does not declare.
    *
-   * @throws ConfigException if a key is neither declared by the plugin nor one of Connect's own keys; the message
-   *     names all such keys, but never their values
+   * @throws ConfigException if a key is neither declared by the plugin nor one of Connect's own
+   *     keys; the message names all such keys, but never their values
    */
   public static void refuse(String plugin, ConfigDef declared, Map<String, ?> settings) {
     SortedMap<String, String> hints = hints(declared, settings.keySet());
@@ -44,7 +44,10 @@ public final class UnknownKeys {
     }
   }
 
-  /** Finds the keys that are neither declared by the plugin nor among Connect's own keys. Returns each such key with a hint on how to fix it. */
+  /**
+   * Finds the keys that are neither declared by the plugin nor among Connect's own keys. Returns
+   * each such key with a hint on how to fix it.
+   */
   public static SortedMap<String, String> hints(ConfigDef declared, Collection<String> keys) {
     SortedMap<String, String> hints = new TreeMap<>();
     for (String key : keys) {
@@ -55,7 +58,10 @@ public final class UnknownKeys {
     return hints;
   }
 
-  /** Finds the unknown keys that look like typos, because they are at most two character edits away from a known key. Returns each such key with a hint that names the known key. */
+  /**
+   * Finds the unknown keys that look like typos, because they are at most two character edits away
+   * from a known key. Returns each such key with a hint that names the known key.
+   */
   public static SortedMap<String, String> misspelt(Set<String> known, Collection<String> keys) {
     SortedMap<String, String> hints = new TreeMap<>();
     for (String key : keys) {

@@ -5,8 +5,8 @@ package org.outboxconnect.records.internal.guard;
  *
  * @param rule the rule that the event breaks
  * @param reason how the event breaks the rule. The text does not quote the event's content.
- * @param topic the topic to which the event would have been sent, or {@code OutboxRow.topic()} if that name is not
- *     valid in Kafka
+ * @param topic the topic to which the event would have been sent, or {@code OutboxRow.topic()} if
+ *     that name is not valid in Kafka
  * @param hint advice on how to fix the violation, other than by quarantining the event
  */
 public record Violation(Rule rule, String reason, String topic, String hint) {

@@ -8,7 +8,10 @@ import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.HeaderNames;
 
-/** Adds the headers that make a record a CloudEvent. It follows the binary content mode of the Kafka binding of CloudEvents 1.0, in which each attribute is a record header. */
+/**
+ * Adds the headers that make a record a CloudEvent. It follows the binary content mode of the Kafka
+ * binding of CloudEvents 1.0, in which each attribute is a record header.
+ */
 public final class CloudEvents {
 
   public static final String PREFIX = "ce_";
@@ -19,7 +22,11 @@ public final class CloudEvents {
    */
   public static final String SOURCE = "ce_source";
 
-  /** An upper bound for the bytes of the CloudEvents headers that do not depend on the event: all header names, the value of {@code ce_source}, and constant values such as the specification's version. */
+  /**
+   * An upper bound for the bytes of the CloudEvents headers that do not depend on the event: all
+   * header names, the value of {@code ce_source}, and constant values such as the specification's
+   * version.
+   */
   public static final int FIXED_BYTES = 512;
 
   static final String CONTENT_TYPE = "content-type";
@@ -40,7 +47,8 @@ public final class CloudEvents {
   }
 
   /**
-   * Adds the CloudEvents attributes to an event's headers. It first removes any existing {@code ce_} header that is not a valid attribute.
+   * Adds the CloudEvents attributes to an event's headers. It first removes any existing {@code
+   * ce_} header that is not a valid attribute.
    *
    * @param contentType the content type of the record's value; null if it has no content type
    */
@@ -62,7 +70,8 @@ public final class CloudEvents {
     copy(texts, HeaderNames.EVENT_TYPE, "ce_type");
     copy(texts, HeaderNames.CREATED_AT, "ce_time");
     if (texts.get(HeaderNames.TRACEPARENT) != null) {
-      // Remove any existing ce_tracestate, because it belongs to the ce_traceparent that is about to be replaced.
+      // Remove any existing ce_tracestate, because it belongs to the ce_traceparent that is about
+      // to be replaced.
       texts.remove("ce_tracestate");
       copy(texts, HeaderNames.TRACEPARENT, "ce_traceparent");
       copy(texts, HeaderNames.TRACESTATE, "ce_tracestate");
@@ -85,7 +94,8 @@ public final class CloudEvents {
    */
   private static boolean isAttribute(String name, String text) {
     return switch (name) {
-      // An attribute needs a name. The data and its content type must not be ce_ headers, because the record's value and the header content-type carry them.
+      // An attribute needs a name. The data and its content type must not be ce_ headers, because
+      // the record's value and the header content-type carry them.
       case "", "data", "datacontenttype" -> false;
       case "time" -> isTime(text);
       case "dataschema" -> isUri(text) && URI.create(text).isAbsolute();

@@ -12,13 +12,20 @@ import org.outboxconnect.contract.internal.HeaderNames;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.contract.internal.Topics;
 
-/** Parses an {@link Envelope}. An envelope is the JSON object that the column {@code payload} holds if an event names its own topic. It wraps that topic and the record's value, and can also have the record's partition, timestamp, key and headers. */
+/**
+ * Parses an {@link Envelope}. An envelope is the JSON object that the column {@code payload} holds
+ * if an event names its own topic. It wraps that topic and the record's value, and can also have
+ * the record's partition, timestamp, key and headers.
+ */
 public final class Envelopes {
   private static final String NULL = "null";
 
   private Envelopes() {}
 
-  /** Parses the text of the column {@code payload}, without decoding the record's value inside it. Returns null unless the column holds a well-formed envelope. */
+  /**
+   * Parses the text of the column {@code payload}, without decoding the record's value inside it.
+   * Returns null unless the column holds a well-formed envelope.
+   */
   public static @Nullable Envelope read(PayloadFormat marked, @Nullable String column) {
     try {
       return column != null && Envelope.isIn(marked, column) ? parse(members(column)) : null;
@@ -49,7 +56,9 @@ public final class Envelopes {
     String value = members.get("value");
     String json = members.get("json");
     if (topic == null || !Topics.isLegal(topic) || members.size() != 1) {
-      // Treat the envelope as malformed. Apart from the members that were removed above, it must have exactly one member, "value" or "json". An unknown member may come from a later release, and must not be ignored.
+      // Treat the envelope as malformed. Apart from the members that were removed above, it must
+      // have exactly one member, "value" or "json". An unknown member may come from a later
+      // release, and must not be ignored.
       return null;
     } else if (value != null) {
       PayloadFormat format = value.equals(NULL) ? PayloadFormat.TOMBSTONE : PayloadFormat.BYTES;
@@ -76,7 +85,8 @@ public final class Envelopes {
   }
 
   /**
-   * Parses the JSON array in {@link Envelope.Original#headers}, and calls the action with each header's name and value, in order.
+   * Parses the JSON array in {@link Envelope.Original#headers}, and calls the action with each
+   * header's name and value, in order.
    *
    * @throws IllegalArgumentException if the array or a header in it is malformed
    */

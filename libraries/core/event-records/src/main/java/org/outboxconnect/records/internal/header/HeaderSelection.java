@@ -11,10 +11,14 @@ import org.apache.kafka.common.config.ConfigException;
 import org.outboxconnect.contract.internal.HeaderNames;
 
 /**
- * The settings that select which headers a record gets. Every plugin that has these settings gets their definitions from this class.
+ * The settings that select which headers a record gets. Every plugin that has these settings gets
+ * their definitions from this class.
  *
- * @param included the members of the JSON column {@code headers} that are sent as record headers; an empty set means all members. Each member is listed under its outgoing name, which is its own name except that W3C names such as {@code traceparent} are in lowercase.
- * @param excluded the outgoing names of the members that are dropped, even if {@code included} lists them
+ * @param included the members of the JSON column {@code headers} that are sent as record headers;
+ *     an empty set means all members. Each member is listed under its outgoing name, which is its
+ *     own name except that W3C names such as {@code traceparent} are in lowercase.
+ * @param excluded the outgoing names of the members that are dropped, even if {@code included}
+ *     lists them
  * @param createdAt whether the header createdAt is written
  * @param cloudEventsSource the value of the CloudEvents attribute {@code source}; if it is empty,
  *     no CloudEvents headers are written
@@ -109,7 +113,10 @@ public record HeaderSelection(
             "CloudEvents source");
   }
 
-  /** Returns a validator for a list of header names, so that Connect's validation reports an invalid name. */
+  /**
+   * Returns a validator for a list of header names, so that Connect's validation reports an invalid
+   * name.
+   */
   private static ConfigDef.Validator names(boolean allowsReserved, String description) {
     return LambdaValidator.with(
         (key, value) -> requireNames(key, value, allowsReserved), () -> description);
@@ -156,7 +163,10 @@ public record HeaderSelection(
     return members.stream().map(HeaderNames::outgoing).collect(Collectors.toUnmodifiableSet());
   }
 
-  /** Whether the member of the column {@code headers} with this outgoing name is sent as a record header. */
+  /**
+   * Whether the member of the column {@code headers} with this outgoing name is sent as a record
+   * header.
+   */
   boolean wants(String outgoing) {
     return !excluded.contains(outgoing)
         && (included.isEmpty()

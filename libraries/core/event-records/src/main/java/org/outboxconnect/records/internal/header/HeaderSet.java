@@ -32,7 +32,9 @@ public final class HeaderSet {
   private static final String ADOPTED_ID = "__outbox.id";
 
   /**
-   * The member of the column {@code headers} that keeps the original event's UUID in a replayed event. A replay sends an event again by writing a copy of it to the outbox. {@link #ORIGINAL_TIME} keeps the original event's creation time in the same way.
+   * The member of the column {@code headers} that keeps the original event's UUID in a replayed
+   * event. A replay sends an event again by writing a copy of it to the outbox. {@link
+   * #ORIGINAL_TIME} keeps the original event's creation time in the same way.
    */
   private static final String ORIGINAL_ID = "__outbox.eventId";
 
@@ -62,7 +64,8 @@ public final class HeaderSet {
   /**
    * Builds the headers for a row's record.
    *
-   * @throws InvalidHeadersException if the column {@code headers} is not JSON, or if a header has a reserved name
+   * @throws InvalidHeadersException if the column {@code headers} is not JSON, or if a header has a
+   *     reserved name
    */
   public static HeaderSet of(OutboxRow row, HeaderSelection selection) {
     HeaderSet headers = new HeaderSet(selection, row);
@@ -92,7 +95,9 @@ public final class HeaderSet {
   }
 
   /**
-   * Adds the header {@code content-type} of a binary payload, unless {@code headers.exclude} lists it. The header is added even if {@code headers.include} omits it, because that list may have been written with only JSON events in mind.
+   * Adds the header {@code content-type} of a binary payload, unless {@code headers.exclude} lists
+   * it. The header is added even if {@code headers.include} omits it, because that list may have
+   * been written with only JSON events in mind.
    */
   private void keepContentTypeOfBytes() {
     if (format == PayloadFormat.BYTES
@@ -157,7 +162,10 @@ public final class HeaderSet {
     return found[0];
   }
 
-  /** Returns the ID that the event had in an adopted table, if that ID is not a UUID. The record's header {@code id} then gets that value. Returns null if the header gets the row's UUID. */
+  /**
+   * Returns the ID that the event had in an adopted table, if that ID is not a UUID. The record's
+   * header {@code id} then gets that value. Returns null if the header gets the row's UUID.
+   */
   public @Nullable String adoptedId() {
     return adoptedId;
   }
@@ -171,18 +179,25 @@ public final class HeaderSet {
     return droppedTraceHeader;
   }
 
-  /** How many members of {@code tracestate} were dropped, because they repeat a key or because the list was too long. */
+  /**
+   * How many members of {@code tracestate} were dropped, because they repeat a key or because the
+   * list was too long.
+   */
   public int droppedTracestateMembers() {
     return droppedMembers;
   }
 
-  /** Calls the action with each header's name and value, in the order in which the record gets them. */
+  /**
+   * Calls the action with each header's name and value, in the order in which the record gets them.
+   */
   public void forEach(BiConsumer<String, String> action) {
     texts.forEach(action);
   }
 
   /**
-   * Whether a header with this name that the record already has must be removed in favour of this set. If this set has a traceparent, the record's existing tracestate is removed too, because it belongs to the traceparent that is being replaced.
+   * Whether a header with this name that the record already has must be removed in favour of this
+   * set. If this set has a traceparent, the record's existing tracestate is removed too, because it
+   * belongs to the traceparent that is being replaced.
    */
   public boolean replaces(String name) {
     return texts.get(name) != null
@@ -208,13 +223,15 @@ public final class HeaderSet {
       case ORIGINAL_ID -> originalId = originalId == null ? text : originalId;
       case Envelope.OWN_EVENT_ID ->
           originalId =
-              // This member holds an eventId header that the application has set itself. It overrides ORIGINAL_ID, even in a replayed event.
+              // This member holds an eventId header that the application has set itself. It
+              // overrides ORIGINAL_ID, even in a replayed event.
               text;
 
       case ORIGINAL_TIME -> originalTime = text;
       case Envelope.SENT_AT -> {}
       case CloudEvents.CONTENT_TYPE -> {
-        // Remember the content type separately, because a CloudEvent needs it even if headers.include or headers.exclude drops this member.
+        // Remember the content type separately, because a CloudEvent needs it even if
+        // headers.include or headers.exclude drops this member.
         contentType = text;
         addHeader(member, text);
       }
@@ -233,7 +250,8 @@ public final class HeaderSet {
     }
     refuseUnsendable(name, row, selection);
     if (name.equals(member) || texts.get(name) == null) {
-      // W3C headers are sent under their lowercase names, so members such as Traceparent and traceparent become the same header. The member whose name is already lowercase wins.
+      // W3C headers are sent under their lowercase names, so members such as Traceparent and
+      // traceparent become the same header. The member whose name is already lowercase wins.
       texts.put(name, text);
     }
   }

@@ -16,12 +16,12 @@ final class HeaderTexts {
   private static final int FEW = 8;
 
   private @Nullable String[] names = new String[FEW];
-  
+
   /** The value of each header in {@link #names}, or null if that header has been removed. */
   private @Nullable String[] texts = new String[FEW];
 
   private int size;
-  
+
   /** Maps each name to its array index. It is null until there are more than {@link #FEW} names. */
   private @Nullable Map<String, Integer> places;
 
@@ -33,7 +33,8 @@ final class HeaderTexts {
   /** Sets or replaces the value of a header. */
   void put(String name, String text) {
     int known = placeOf(name);
-    // Compute the index in a separate statement, because append may replace the array "texts" with a larger array.
+    // Compute the index in a separate statement, because append may replace the array "texts" with
+    // a larger array.
     int place = known < 0 ? append(name) : known;
     texts[place] = text;
   }

@@ -4,8 +4,9 @@ import org.outboxconnect.records.internal.row.Column;
 import org.outboxconnect.records.internal.row.OutboxRow;
 
 /**
- * Thrown if a column of an outbox row cannot be converted into record headers. Other rows of the table are not affected. Retrying the same row fails again until the connector's settings change. The exception holds none of the row's
- * content.
+ * Thrown if a column of an outbox row cannot be converted into record headers. Other rows of the
+ * table are not affected. Retrying the same row fails again until the connector's settings change.
+ * The exception holds none of the row's content.
  */
 public final class InvalidHeadersException extends RuntimeException {
 

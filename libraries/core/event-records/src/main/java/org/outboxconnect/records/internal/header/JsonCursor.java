@@ -7,7 +7,9 @@ import java.util.BitSet;
  * returned as their original JSON text. An instance reads one text, and is not thread-safe.
  *
  * <p>No JSON library is used, for two reasons: the plugin jar must not bring other jars along, and
- * the parser must be cheap, because every event passes through it. The tests of this class compare its results with Jackson's (docs/development/rationale.md#why-a-scanner-of-our-own-for-the-headers-object).
+ * the parser must be cheap, because every event passes through it. The tests of this class compare
+ * its results with Jackson's
+ * (docs/development/rationale.md#why-a-scanner-of-our-own-for-the-headers-object).
  */
 public final class JsonCursor {
 
@@ -90,7 +92,8 @@ public final class JsonCursor {
    * the task's stack.
    */
   private void skipNested() throws JsonSyntaxException {
-    // For each open nesting level, one bit records whether it is an object (set) or an array (clear).
+    // For each open nesting level, one bit records whether it is an object (set) or an array
+    // (clear).
     BitSet objects = new BitSet();
     int depth = 0;
     do {
@@ -213,7 +216,8 @@ public final class JsonCursor {
   }
 
   /**
-   * Skips to the next quote, backslash or control character. Most of the parsing time is spent in this loop, so it counts in a local variable, and updates the field {@code at} only at the end.
+   * Skips to the next quote, backslash or control character. Most of the parsing time is spent in
+   * this loop, so it counts in a local variable, and updates the field {@code at} only at the end.
    */
   private void skipPlain() {
     int end = at;

@@ -11,7 +11,8 @@ final class JsonMembers {
     /**
      * Takes one member.
      *
-     * @param name the member's unescaped name. If the object repeats a name, this method is called for each occurrence.
+     * @param name the member's unescaped name. If the object repeats a name, this method is called
+     *     for each occurrence.
      * @param value a string's unescaped content, the JSON text of any other value, or null for a
      *     JSON null
      */
@@ -24,7 +25,8 @@ final class JsonMembers {
    * Hands each member of the object to the sink. If the text is valid JSON but not an object, the
    * sink is not called.
    *
-   * @throws JsonSyntaxException if the text is not exactly one JSON value. The sink has then already received the members that precede the error.
+   * @throws JsonSyntaxException if the text is not exactly one JSON value. The sink has then
+   *     already received the members that precede the error.
    */
   static void read(String text, Sink sink) throws JsonSyntaxException {
     JsonCursor json = new JsonCursor(text);

@@ -3,7 +3,9 @@ package org.outboxconnect.records.internal.header;
 import java.util.function.ToLongBiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The headers that a Connect record already has before the headers from its outbox row are added. */
+/**
+ * The headers that a Connect record already has before the headers from its outbox row are added.
+ */
 public interface PriorHeaders {
 
   /** An empty set of headers. A row that a polling relay has read has no prior headers. */

@@ -6,8 +6,11 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Envelope;
 
 /**
- * Decides which timestamp the relay gives a record from {@code OutboxProducer}, the Kafka producer that writes to the outbox. If the application set no timestamp, the record's timestamp is the time at which the application sent it. If the relay delivers such a record more than {@code maxAgeMillis} later, the record gets the relay's current time instead. Kafka's retention counts from the timestamp, so Kafka could delete
- * a late record at once if it kept the old time.
+ * Decides which timestamp the relay gives a record from {@code OutboxProducer}, the Kafka producer
+ * that writes to the outbox. If the application set no timestamp, the record's timestamp is the
+ * time at which the application sent it. If the relay delivers such a record more than {@code
+ * maxAgeMillis} later, the record gets the relay's current time instead. Kafka's retention counts
+ * from the timestamp, so Kafka could delete a late record at once if it kept the old time.
  *
  * @param maxAgeMillis how long a record keeps the time of its send; -1 for no limit
  */
@@ -25,7 +28,10 @@ public record SendTimes(long maxAgeMillis) {
           + " its own. A later delivery, retry or replay gets the relay's time, so that the topic's"
           + " retention does not delete it at once. With -1, it always keeps the send's.";
 
-  /** The default of five minutes. For comparison, Kafka's own producer gives up on a record after three minutes. */
+  /**
+   * The default of five minutes. For comparison, Kafka's own producer gives up on a record after
+   * three minutes.
+   */
   private static final long DEFAULT_MILLIS = 300_000;
 
   /** Adds the definition of {@code timestamp.max.age.ms} to a relay's {@code ConfigDef}. */
@@ -72,7 +78,9 @@ public record SendTimes(long maxAgeMillis) {
   }
 
   /**
-   * Returns the timestamp for a record of the CDC relay, or null if that timestamp has expired. It reads the expiry from the record's header {@link #EXPIRY_NOTE}. Null means that the record gets the current time.
+   * Returns the timestamp for a record of the CDC relay, or null if that timestamp has expired. It
+   * reads the expiry from the record's header {@link #EXPIRY_NOTE}. Null means that the record gets
+   * the current time.
    */
   public static @Nullable Long timestamp(Envelope.Original original, PriorHeaders noted) {
     return timestamp(

@@ -3,7 +3,8 @@ package org.outboxconnect.records.internal.row;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One outbox row, as the CDC relay or the polling relay has read it. Its {@code toString} identifies the event in log and error messages, and contains none of the event's content.
+ * One outbox row, as the CDC relay or the polling relay has read it. Its {@code toString}
+ * identifies the event in log and error messages, and contains none of the event's content.
  */
 public interface OutboxRow {
 
@@ -27,7 +28,9 @@ public interface OutboxRow {
     return text;
   }
 
-  /** The column's text; null for an SQL NULL, a missing column, or a column that is not a string. */
+  /**
+   * The column's text; null for an SQL NULL, a missing column, or a column that is not a string.
+   */
   @Nullable String textIfAny(Column column);
 
   /** The event's ID, to show in log and error messages. */

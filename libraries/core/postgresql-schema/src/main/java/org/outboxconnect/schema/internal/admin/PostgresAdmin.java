@@ -23,7 +23,9 @@ import org.outboxconnect.storeadmin.StoreAdminProvider;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * Provides the administrative operations for an installation, which is a PostgreSQL schema in which the migrations of Outbox Connect ran. It uses the installation on the search path. If the search path has no installation, it uses the only installation in the database.
+ * Provides the administrative operations for an installation, which is a PostgreSQL schema in which
+ * the migrations of Outbox Connect ran. It uses the installation on the search path. If the search
+ * path has no installation, it uses the only installation in the database.
  */
 public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
 
@@ -32,7 +34,9 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
       "run `outboxctl recover`, which registers the outboxes again after a TRUNCATE";
 
   /**
-   * Finds the installation's tables and views that the owner of the installation's functions cannot use. The function {@code outbox_object_names} lists the names of the installation's objects. The query reads that list from the function's source, because few roles may call the function.
+   * Finds the installation's tables and views that the owner of the installation's functions cannot
+   * use. The function {@code outbox_object_names} lists the names of the installation's objects.
+   * The query reads that list from the function's source, because few roles may call the function.
    */
   private static final String HAS_SPLIT_OWNERS =
       """
@@ -115,7 +119,9 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
     return database.holds(HAS_SPLIT_OWNERS, (Object) tables);
   }
 
-  /** Throws if the outbox's tables and functions have different owners; see {@link #hasSplitOwners}. */
+  /**
+   * Throws if the outbox's tables and functions have different owners; see {@link #hasSplitOwners}.
+   */
   public void requireOneOwner() {
     if (database.call(this::hasSplitOwners)) {
       throw PostgresClient.refused(
@@ -138,7 +144,8 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
   @Override
   public List<String> outboxes() {
     if (database.call(() -> database.locate("outbox_registry")).isEmpty()) {
-      // If the table outbox_marks exists, an outbox is installed, but in a version that is too old to have outbox_registry.
+      // If the table outbox_marks exists, an outbox is installed, but in a version that is too old
+      // to have outbox_registry.
       if (database.call(() -> database.locate("outbox_marks")).isPresent()) {
         throw PostgresClient.refused("The outbox has an older version", "run `outboxctl install`");
       }
@@ -172,7 +179,8 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
   }
 
   /**
-   * Checks only whether the server is a standby. Problems of an individual outbox are reported in that outbox's status instead.
+   * Checks only whether the server is a standby. Problems of an individual outbox are reported in
+   * that outbox's status instead.
    */
   @Override
   public List<Finding> check() {

@@ -17,7 +17,10 @@ import org.outboxconnect.schema.internal.SchemaObject;
 import org.outboxconnect.sql.internal.UrlDataSource;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
-/** Runs administrative statements on one PostgreSQL database. All statements share one connection, which is opened on first use. Not thread-safe. */
+/**
+ * Runs administrative statements on one PostgreSQL database. All statements share one connection,
+ * which is opened on first use. Not thread-safe.
+ */
 public class PostgresClient implements AutoCloseable {
   private static final String SCHEMAS_WITH_TABLE =
       """
@@ -42,7 +45,8 @@ public class PostgresClient implements AutoCloseable {
   /**
    * Creates a client without connecting.
    *
-   * @param schema the only schema in which {@link #locate} looks for a table, or null to look in all schemas
+   * @param schema the only schema in which {@link #locate} looks for a table, or null to look in
+   *     all schemas
    * @param timeout the time limit of one query; zero for none
    */
   public PostgresClient(DataSource source, @Nullable String schema, Duration timeout) {
@@ -70,7 +74,9 @@ public class PostgresClient implements AutoCloseable {
   }
 
   /**
-   * Runs statements, and converts an {@link SQLException} to a {@link StoreAdminException}. The new exception's message has only the first line of the error, because the other lines can reveal the data of a row. The original exception is kept as the cause.
+   * Runs statements, and converts an {@link SQLException} to a {@link StoreAdminException}. The new
+   * exception's message has only the first line of the error, because the other lines can reveal
+   * the data of a row. The original exception is kept as the cause.
    */
   <T> T call(Work<T> work) {
     try {
@@ -101,7 +107,10 @@ public class PostgresClient implements AutoCloseable {
         first);
   }
 
-  /** Returns a table's name with its schema, quoted for SQL. Returns null if the table does not exist. */
+  /**
+   * Returns a table's name with its schema, quoted for SQL. Returns null if the table does not
+   * exist.
+   */
   public @Nullable String qualify(String table) throws SQLException {
     return text(
         "SELECT format('%I.%I', nspname, relname) FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE pg_class.oid = to_regclass(?)",
@@ -142,7 +151,10 @@ public class PostgresClient implements AutoCloseable {
         .toList();
   }
 
-  /** Returns the outbox's schema if {@link #locate} has had to add that schema to the search path, and null if it has not. */
+  /**
+   * Returns the outbox's schema if {@link #locate} has had to add that schema to the search path,
+   * and null if it has not.
+   */
   public @Nullable String schemaOffPath() {
     return offPath;
   }

@@ -9,17 +9,26 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.MovedOffsets;
 import org.outboxconnect.storeadmin.DeadLetters;
 
-/** The dead letters that an {@code outboxctl} command has selected. PostgreSQL stores each dead letter as a row of {@code inbox_parked}. */
+/**
+ * The dead letters that an {@code outboxctl} command has selected. PostgreSQL stores each dead
+ * letter as a row of {@code inbox_parked}.
+ */
 final class PostgresDeadLetters implements DeadLetters {
 
-  /** The SQL expression for a record's position in Kafka, as {@code topic:partition:offset}. If a record has no valid message ID, this position identifies it instead. */
+  /**
+   * The SQL expression for a record's position in Kafka, as {@code topic:partition:offset}. If a
+   * record has no valid message ID, this position identifies it instead.
+   */
   private static final String POSITION =
       "concat_ws(':', topic, partition, record_offset & %s)".formatted(MovedOffsets.GENERATION - 1);
 
   private static final String ID = "coalesce(message_id::text, %s)".formatted(POSITION);
 
   /**
-   * Requests a retry of the records that wait behind the dead letters that are being retried or discarded. A record waits if it has the same key as an earlier dead letter, so it has to be retried when that dead letter is resolved. This SQL follows a WITH query named {@code changed}, which retries or discards the dead letters and returns their rows.
+   * Requests a retry of the records that wait behind the dead letters that are being retried or
+   * discarded. A record waits if it has the same key as an earlier dead letter, so it has to be
+   * retried when that dead letter is resolved. This SQL follows a WITH query named {@code changed},
+   * which retries or discards the dead letters and returns their rows.
    */
   private static final String WAITING =
       """
@@ -41,12 +50,15 @@ final class PostgresDeadLetters implements DeadLetters {
 
   /**
    * The keys of the retried rows, as a JSON array of {@link #KEY}. {@link #remaining} uses them to
-   * count the records that still wait behind those rows. This field keeps the keys, because the retried rows disappear from the table once the consumer has applied their records.
+   * count the records that still wait behind those rows. This field keeps the keys, because the
+   * retried rows disappear from the table once the consumer has applied their records.
    */
   private @Nullable String retriedKeys;
 
   /**
-   * Selects the dead letters of a consumer that have the given IDs. A null consumer matches all consumers, and null IDs match all IDs. Dead letters that are stored after this call are never selected.
+   * Selects the dead letters of a consumer that have the given IDs. A null consumer matches all
+   * consumers, and null IDs match all IDs. Dead letters that are stored after this call are never
+   * selected.
    */
   PostgresDeadLetters(
       PostgresClient database, @Nullable String consumer, @Nullable List<String> ids)

@@ -14,7 +14,9 @@ import org.outboxconnect.storeadmin.DeadLetters;
 import org.outboxconnect.storeadmin.InboxAdmin;
 
 /**
- * Administers the inbox in PostgreSQL, including the tables that hold its consumers' progress and dead letters. As a side effect, {@link #isInstalled} puts the schema of these tables on the search path, where the other methods look for them.
+ * Administers the inbox in PostgreSQL, including the tables that hold its consumers' progress and
+ * dead letters. As a side effect, {@link #isInstalled} puts the schema of these tables on the
+ * search path, where the other methods look for them.
  */
 public final class PostgresInboxAdmin extends PostgresInstallable implements InboxAdmin {
 
@@ -48,7 +50,9 @@ public final class PostgresInboxAdmin extends PostgresInstallable implements Inb
   }
 
   /**
-   * Whether the inbox of Outbox Connect exists. This method looks for the table {@code inbox_progress} instead of {@code inbox}, because an application may have its own table named {@code inbox}.
+   * Whether the inbox of Outbox Connect exists. This method looks for the table {@code
+   * inbox_progress} instead of {@code inbox}, because an application may have its own table named
+   * {@code inbox}.
    */
   @Override
   public boolean isInstalled() {
@@ -74,7 +78,9 @@ public final class PostgresInboxAdmin extends PostgresInstallable implements Inb
   }
 
   /**
-   * Reads each consumer's backlog, which is the number and the age of its dead letters, from one {@code inbox_parked} table. The query reads a limited number of rows per consumer, so its cost stays bounded however large the table is.
+   * Reads each consumer's backlog, which is the number and the age of its dead letters, from one
+   * {@code inbox_parked} table. The query reads a limited number of rows per consumer, so its cost
+   * stays bounded however large the table is.
    */
   public static List<Backlog> backlogs(Connection connection, String table) throws SQLException {
     return Queries.query(

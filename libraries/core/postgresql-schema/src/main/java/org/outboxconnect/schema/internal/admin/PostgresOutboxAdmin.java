@@ -9,7 +9,8 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ParkedEvents;
 
 /**
- * Administers one outbox table. Except for {@link #isInstalled} and {@link #status}, the methods work only if the search path includes the schema in which the outbox migrations ran.
+ * Administers one outbox table. Except for {@link #isInstalled} and {@link #status}, the methods
+ * work only if the search path includes the schema in which the outbox migrations ran.
  */
 final class PostgresOutboxAdmin extends PostgresInstallable implements OutboxAdmin {
   private final String table;
@@ -30,7 +31,8 @@ final class PostgresOutboxAdmin extends PostgresInstallable implements OutboxAdm
   }
 
   /**
-   * Counts the unpublished rows. Under CDC, the count also includes {@code RETAINED} rows that have already been delivered, until housekeeping sets their {@code published_at}.
+   * Counts the unpublished rows. Under CDC, the count also includes {@code RETAINED} rows that have
+   * already been delivered, until housekeeping sets their {@code published_at}.
    */
   @Override
   public long undelivered() {

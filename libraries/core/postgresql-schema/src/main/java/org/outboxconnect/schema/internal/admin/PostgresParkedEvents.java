@@ -19,7 +19,8 @@ import org.outboxconnect.storeadmin.PendingEvents;
 record PostgresParkedEvents(PostgresClient database, String outbox) implements ParkedEvents {
 
   /**
-   * Selects the parked events of the polling relay, using only the columns that the database role {@code outbox_housekeeper} may read.
+   * Selects the parked events of the polling relay, using only the columns that the database role
+   * {@code outbox_housekeeper} may read.
    */
   private static final String PARKED =
       """
@@ -27,7 +28,9 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
       """;
 
   /**
-   * Selects the parked events of the CDC relay from {@code outbox_held}. If the caller asks for particular IDs, the query also includes the events that wait for their topic to become available.
+   * Selects the parked events of the CDC relay from {@code outbox_held}. If the caller asks for
+   * particular IDs, the query also includes the events that wait for their topic to become
+   * available.
    */
   private static final String HELD_AND_PARKED =
       """
@@ -55,7 +58,9 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
       """;
 
   /**
-   * The select list that describes a held event. It searches the headers and the payload as text instead of casting them to {@code jsonb}, because in an invalid event they need not be valid JSON.
+   * The select list that describes a held event. It searches the headers and the payload as text
+   * instead of casting them to {@code jsonb}, because in an invalid event they need not be valid
+   * JSON.
    */
   private static final String HELD_EVENT =
       """
@@ -107,7 +112,9 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
   }
 
   /**
-   * Whether {@code outbox_held} may have rows. This method checks the table's size, which needs no privilege. A query of the table could fail, because the roles that an earlier version of the script {@code admin/1_roles.sql} created may not read the table.
+   * Whether {@code outbox_held} may have rows. This method checks the table's size, which needs no
+   * privilege. A query of the table could fail, because the roles that an earlier version of the
+   * script {@code admin/1_roles.sql} created may not read the table.
    */
   private boolean hasHeldEvents() throws SQLException {
     return database.hasOur("outbox_held")
@@ -152,7 +159,10 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
   }
 
   /**
-   * Returns the queries that read the destinations of events, which are their aggregate types and topics. The queries read only what the current database role may read. For example, the role {@code outbox_housekeeper} may read the topic of a held event, but not the aggregate type of any event.
+   * Returns the queries that read the destinations of events, which are their aggregate types and
+   * topics. The queries read only what the current database role may read. For example, the role
+   * {@code outbox_housekeeper} may read the topic of a held event, but not the aggregate type of
+   * any event.
    */
   private List<String> destinationQueries() throws SQLException {
     String mayRead = "SELECT has_column_privilege(?::text, ?::text, 'SELECT')";

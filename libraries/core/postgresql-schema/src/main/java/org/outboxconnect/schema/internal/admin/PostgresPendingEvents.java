@@ -70,7 +70,10 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
   }
 
   /**
-   * Changes the selected events in one transaction, and retries after a deadlock. A deadlock is possible after a CDC relay has restarted. The slot then delivers held events again, and the relay moves each of them to the end of {@code outbox_held}. Until it has moved them all, the relay locks them in the opposite order to this method.
+   * Changes the selected events in one transaction, and retries after a deadlock. A deadlock is
+   * possible after a CDC relay has restarted. The slot then delivers held events again, and the
+   * relay moves each of them to the end of {@code outbox_held}. Until it has moved them all, the
+   * relay locks them in the opposite order to this method.
    */
   private long change(boolean withContent, Supplier<Batch> batches) throws SQLException {
     for (int attempt = 1; ; attempt++) {

@@ -134,7 +134,9 @@ public record PostgresReplays(PostgresClient database, String table) implements 
   }
 
   /**
-   * Counts the selected events that have a binary payload or are tombstones. If the selection is null, this method counts such events among the events that a replay has queued but not sent yet.
+   * Counts the selected events that have a binary payload or are tombstones. If the selection is
+   * null, this method counts such events among the events that a replay has queued but not sent
+   * yet.
    */
   public long countBinary(OutboxAdmin.@Nullable Selection selection) throws SQLException {
     String sql =

@@ -25,7 +25,9 @@ import org.outboxconnect.storeadmin.StoreAdminException;
 public record PostgresStatus(PostgresClient database, String table) {
 
   /**
-   * Finds the schemas whose function {@code outbox_read_status} may report on an outbox. The function must have the same owner as the outbox, or be on the search path. Several schemas can match, because one owner can have run the outbox migrations in several schemas.
+   * Finds the schemas whose function {@code outbox_read_status} may report on an outbox. The
+   * function must have the same owner as the outbox, or be on the search path. Several schemas can
+   * match, because one owner can have run the outbox migrations in several schemas.
    */
   private static final String HOMES =
       """
@@ -53,7 +55,9 @@ public record PostgresStatus(PostgresClient database, String table) {
       """;
 
   /**
-   * Counts the unpublished rows, up to a limit. The limit is written as a subquery, so that the planner does not know its value. The planner then prefers to read the rows in the order of the index.
+   * Counts the unpublished rows, up to a limit. The limit is written as a subquery, so that the
+   * planner does not know its value. The planner then prefers to read the rows in the order of the
+   * index.
    */
   private static final String WAITING =
       """
@@ -79,8 +83,9 @@ public record PostgresStatus(PostgresClient database, String table) {
   private static final int MAX_FALLBACK_SECONDS = 180;
 
   /**
-   * Returns the query for the status of all outboxes that are registered in the schema {@code home}, which is a schema in which the outbox migrations ran. A caller can append conditions on the aliases {@code c} and {@code n}, which are each
-   * outbox's rows of pg_class and pg_namespace.
+   * Returns the query for the status of all outboxes that are registered in the schema {@code
+   * home}, which is a schema in which the outbox migrations ran. A caller can append conditions on
+   * the aliases {@code c} and {@code n}, which are each outbox's rows of pg_class and pg_namespace.
    */
   public static String query(String home) {
     return ROWS.formatted(RelayInstance.column("c.oid"), home);
@@ -104,7 +109,8 @@ public record PostgresStatus(PostgresClient database, String table) {
   }
 
   /**
-   * Converts seconds into an age, and turns a negative value into zero. The seconds are the difference between two readings of a clock, and such a difference can be negative.
+   * Converts seconds into an age, and turns a negative value into zero. The seconds are the
+   * difference between two readings of a clock, and such a difference can be negative.
    */
   static Duration age(double seconds) {
     return Duration.ofMillis(Math.max(0, Math.round(seconds * 1000)));
@@ -181,7 +187,9 @@ public record PostgresStatus(PostgresClient database, String table) {
   }
 
   /**
-   * Reads the details of the oldest parked event, or returns null if they cannot be read. The event's ID is taken from the status row, because the monitor's role lacks the privilege to read that ID from the polling relay's table of parked events.
+   * Reads the details of the oldest parked event, or returns null if they cannot be read. The
+   * event's ID is taken from the status row, because the monitor's role lacks the privilege to read
+   * that ID from the polling relay's table of parked events.
    */
   private ParkedEvents.@Nullable Parked oldestParked(String home, ResultSet status)
       throws SQLException {

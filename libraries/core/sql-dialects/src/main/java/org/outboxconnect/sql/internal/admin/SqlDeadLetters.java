@@ -129,7 +129,11 @@ final class SqlDeadLetters implements DeadLetters {
   }
 
   /**
-   * Applies an UPDATE or a DELETE to the selected dead letters, and requests a retry of the records that wait behind them. Those are the later records with the same key. Both steps run in one transaction, so that a consumer does not retry a waiting record before its dead letter has been changed. Returns each distinct combination of consumer, key hash and topic among the selected dead letters, as the parameters for {@link #WAITING}.
+   * Applies an UPDATE or a DELETE to the selected dead letters, and requests a retry of the records
+   * that wait behind them. Those are the later records with the same key. Both steps run in one
+   * transaction, so that a consumer does not retry a waiting record before its dead letter has been
+   * changed. Returns each distinct combination of consumer, key hash and topic among the selected
+   * dead letters, as the parameters for {@link #WAITING}.
    */
   private List<List<String>> change(String statement) {
     return admin.call(

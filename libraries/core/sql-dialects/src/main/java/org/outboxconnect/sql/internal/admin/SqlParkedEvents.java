@@ -13,11 +13,16 @@ import org.outboxconnect.storeadmin.ParkedEvents.Content;
 import org.outboxconnect.storeadmin.PendingEvents;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 
-/** Administers the parked events of an outbox in an SQL database. Each parked event stays in the outbox table, and has a <i>parked row</i> in the table {@code <outbox>_parked}. */
+/**
+ * Administers the parked events of an outbox in an SQL database. Each parked event stays in the
+ * outbox table, and has a <i>parked row</i> in the table {@code <outbox>_parked}.
+ */
 record SqlParkedEvents(SqlAdmin admin, Table outbox) implements ParkedEvents {
 
   /**
-   * Returns the FROM and WHERE clauses that select the parked, unpublished events. The clauses use a subquery instead of a join. That makes the database start from the few parked rows and look up their events, however many unpublished events there are.
+   * Returns the FROM and WHERE clauses that select the parked, unpublished events. The clauses use
+   * a subquery instead of a join. That makes the database start from the few parked rows and look
+   * up their events, however many unpublished events there are.
    */
   static String from(Table outbox) {
     return "FROM %s p WHERE p.state = 'parked' AND (SELECT count(*) FROM %s e WHERE e.id = p.event_id AND e.published_at IS NULL) > 0"

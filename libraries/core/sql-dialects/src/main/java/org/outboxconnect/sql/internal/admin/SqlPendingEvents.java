@@ -15,7 +15,10 @@ import org.outboxconnect.storeadmin.PendingEvents;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
-/** Reads and changes the pending events of an outbox, which are its unpublished rows. Each row is changed in its own transaction. */
+/**
+ * Reads and changes the pending events of an outbox, which are its unpublished rows. Each row is
+ * changed in its own transaction.
+ */
 record SqlPendingEvents(SqlAdmin admin, Table outbox) implements PendingEvents {
 
   private static final String PAGE =
@@ -97,7 +100,9 @@ record SqlPendingEvents(SqlAdmin admin, Table outbox) implements PendingEvents {
   }
 
   /**
-   * Updates an unpublished event, and then deletes the row in {@code <outbox>_parked} that keeps the event parked. If that row were deleted first, the relay could send the event before the update.
+   * Updates an unpublished event, and then deletes the row in {@code <outbox>_parked} that keeps
+   * the event parked. If that row were deleted first, the relay could send the event before the
+   * update.
    */
   private int update(Pending event, String set, List<?> values) {
     return admin.call(

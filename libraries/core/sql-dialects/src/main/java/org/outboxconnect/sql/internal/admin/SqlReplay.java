@@ -15,8 +15,10 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
 
 /**
  * Replays events by making their published rows unpublished again, in the order of their positions,
- * so that the relay sends them once more. This class stores the Kafka headers that identify the replay in each row's column {@code replay}, and the relay adds those headers to the record. If the same replay is run again, that column also shows which rows the replay has already handled and can skip. A discarded event is replayed only if it is
- * selected by its ID.
+ * so that the relay sends them once more. This class stores the Kafka headers that identify the
+ * replay in each row's column {@code replay}, and the relay adds those headers to the record. If
+ * the same replay is run again, that column also shows which rows the replay has already handled
+ * and can skip. A discarded event is replayed only if it is selected by its ID.
  */
 final class SqlReplay implements OutboxAdmin.Replay {
 

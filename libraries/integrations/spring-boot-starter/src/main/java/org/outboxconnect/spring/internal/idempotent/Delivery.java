@@ -14,8 +14,10 @@ import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
- * Represents one call from a Spring Kafka listener container to its message listener. That listener in turn calls an {@code @Idempotent} method, which is "the method" below. This object gives {@link InboxAdvice} access to the records, and delays the method's
- * acknowledgment until after the commit. The method may acknowledge from any thread.
+ * Represents one call from a Spring Kafka listener container to its message listener. That listener
+ * in turn calls an {@code @Idempotent} method, which is "the method" below. This object gives
+ * {@link InboxAdvice} access to the records, and delays the method's acknowledgment until after the
+ * commit. The method may acknowledge from any thread.
  */
 final class Delivery implements Acknowledgment, TransactionSynchronization {
   private static final ThreadLocal<@Nullable Delivery> CURRENT = new ThreadLocal<>();
@@ -24,14 +26,17 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
 
   private final Poll poll;
 
-  /** The polled records that remain after the listener's {@code RecordFilterStrategy} has run. Such a filter can drop, reorder and replace records. */
+  /**
+   * The polled records that remain after the listener's {@code RecordFilterStrategy} has run. Such
+   * a filter can drop, reorder and replace records.
+   */
   final List<? extends ConsumerRecord<?, ?>> records;
 
   private final @Nullable Acknowledgment target;
 
   /**
-   * The records that the method was given, which are the {@link #records} without the duplicates. The indexes that the method passes to {@code
-   * acknowledge} and {@code nack} refer to this list.
+   * The records that the method was given, which are the {@link #records} without the duplicates.
+   * The indexes that the method passes to {@code acknowledge} and {@code nack} refer to this list.
    */
   List<? extends ConsumerRecord<?, ?>> given = List.of();
 
@@ -48,8 +53,10 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   /**
    * The records that the container has passed to its listener.
    *
-   * @param records a copy of the records in their original order, in which the container's error handler commits their offsets
-   * @param indexed the container's own list of the records, which a filter can modify. When a part of a batch is acknowledged, the container looks the index up in this list
+   * @param records a copy of the records in their original order, in which the container's error
+   *     handler commits their offsets
+   * @param indexed the container's own list of the records, which a filter can modify. When a part
+   *     of a batch is acknowledged, the container looks the index up in this list
    */
   record Poll(
       List<? extends ConsumerRecord<?, ?>> records, List<? extends ConsumerRecord<?, ?>> indexed) {
@@ -84,7 +91,9 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
       listener.run();
     } finally {
       CURRENT.set(outer);
-      // Run the action that afterCallbacks has set, even if the listener has thrown. A transaction callback can throw after the commit, before the records were acknowledged. The action must then still remove their inbox rows.
+      // Run the action that afterCallbacks has set, even if the listener has thrown. A transaction
+      // callback can throw after the commit, before the records were acknowledged. The action must
+      // then still remove their inbox rows.
       runAfterCallbacks();
     }
     synchronized (this) {
@@ -141,7 +150,9 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   }
 
   /**
-   * Sets the action that runs when the listener ends, before the container gets an acknowledgment. {@link ManualAcks} uses it to remove the inbox rows of unacknowledged records. The action runs only if the transaction commits. While it runs, no other thread can acknowledge.
+   * Sets the action that runs when the listener ends, before the container gets an acknowledgment.
+   * {@link ManualAcks} uses it to remove the inbox rows of unacknowledged records. The action runs
+   * only if the transaction commits. While it runs, no other thread can acknowledge.
    */
   synchronized void afterCallbacks(Runnable action) {
     afterCallbacks = action;
@@ -160,7 +171,10 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
         .collect(Collectors.toSet());
   }
 
-  /** Returns the polled record that the exception names as the failed record, directly or by its index. Returns null if the exception names no polled record. */
+  /**
+   * Returns the polled record that the exception names as the failed record, directly or by its
+   * index. Returns null if the exception names no polled record.
+   */
   @Nullable ConsumerRecord<?, ?> recordOf(BatchListenerFailedException failure) {
     ConsumerRecord<?, ?> named = failure.getRecord();
     int index = failure.getIndex();
@@ -221,7 +235,12 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   }
 
   /**
-   * Passes an acknowledgment to the container, or defers it while the transaction is open. <p>A late acknowledgment (see {@link #beforeLateAcknowledgment}) is deferred further, until the listener has returned. Its inbox rows must be written again, in a new transaction. Before the listener returns, the acknowledgment may come from a callback of the commit, during which the finished transaction still holds its connection.
+   * Passes an acknowledgment to the container, or defers it while the transaction is open.
+   *
+   * <p>A late acknowledgment (see {@link #beforeLateAcknowledgment}) is deferred further, until the
+   * listener has returned. Its inbox rows must be written again, in a new transaction. Before the
+   * listener returns, the acknowledgment may come from a callback of the commit, during which the
+   * finished transaction still holds its connection.
    */
   private synchronized void send(int count, Runnable acknowledgment) {
     acknowledged = Math.max(acknowledged, count);

@@ -49,7 +49,9 @@ final class IdempotentContainer {
   final Map<Method, InboxBinding> bindings;
 
   /**
-   * The listener's <i>main container</i>, which reads the listener's original topics. This field is set only if this container reads a retry or dead-letter topic, and is null in the main container itself.
+   * The listener's <i>main container</i>, which reads the listener's original topics. This field is
+   * set only if this container reads a retry or dead-letter topic, and is null in the main
+   * container itself.
    */
   final @Nullable IdempotentContainer main;
 
@@ -98,7 +100,8 @@ final class IdempotentContainer {
   }
 
   /**
-   * Replaces the container's listener with a wrapper from {@link ListenerAdapters}, which makes the records of each call available to {@link InboxAdvice}. That advice writes their inbox rows.
+   * Replaces the container's listener with a wrapper from {@link ListenerAdapters}, which makes the
+   * records of each call available to {@link InboxAdvice}. That advice writes their inbox rows.
    */
   void install() {
     SpringInternals.CONSUMER_FACTORY.verify();
@@ -151,7 +154,10 @@ final class IdempotentContainer {
   }
 
   /**
-   * Returns the position that a record had before any move to a retry topic. Spring Kafka stores that position in retry headers. This method trusts those headers only if they name a topic of the main container, because a forwarded record can still carry the retry headers of another listener.
+   * Returns the position that a record had before any move to a retry topic. Spring Kafka stores
+   * that position in retry headers. This method trusts those headers only if they name a topic of
+   * the main container, because a forwarded record can still carry the retry headers of another
+   * listener.
    */
   Origin originOf(ConsumerRecord<?, ?> record) {
     Origin retried = main == null ? null : Origin.ofRetry(record);
@@ -192,9 +198,10 @@ final class IdempotentContainer {
   }
 
   /**
-   * Describes what this container reads, once for each of its methods whose inbox is in an SQL database. Before old inbox rows
-   * are pruned, these descriptions are used to check that Kafka cannot redeliver the records. A
-   * container without a group is checked like a group that has no committed offsets.
+   * Describes what this container reads, once for each of its methods whose inbox is in an SQL
+   * database. Before old inbox rows are pruned, these descriptions are used to check that Kafka
+   * cannot redeliver the records. A container without a group is checked like a group that has no
+   * committed offsets.
    */
   List<IdempotentConsumers.Reader> readers() {
     List<IdempotentConsumers.Reader> readers = new ArrayList<>();

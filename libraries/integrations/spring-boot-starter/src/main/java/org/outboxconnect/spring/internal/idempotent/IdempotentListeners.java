@@ -41,7 +41,15 @@ import org.springframework.kafka.retrytopic.DestinationTopic;
 import org.springframework.kafka.retrytopic.DestinationTopicResolver;
 
 /**
- * Finds the {@link Idempotent} methods, and connects them to the inbox in two steps. <p>First, this class adds {@link InboxAdvice} to their beans after the transaction advice, so that the inbox rows are written inside the transaction. It does so as a bean post-processor, because the alternative, an advisor bean, cannot guarantee that order. <p>Second, it gives each method's {@code @KafkaListener} a container post-processor. That post-processor wraps the listener of each container, so that the advice gets the records of each call.
+ * Finds the {@link Idempotent} methods, and connects them to the inbox in two steps.
+ *
+ * <p>First, this class adds {@link InboxAdvice} to their beans after the transaction advice, so
+ * that the inbox rows are written inside the transaction. It does so as a bean post-processor,
+ * because the alternative, an advisor bean, cannot guarantee that order.
+ *
+ * <p>Second, it gives each method's {@code @KafkaListener} a container post-processor. That
+ * post-processor wraps the listener of each container, so that the advice gets the records of each
+ * call.
  */
 @SuppressWarnings("serial") // The superclass is Serializable, but is never serialized.
 final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProcessor
@@ -66,7 +74,8 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
         new DefaultPointcutAdvisor(
             new AnnotationMatchingPointcut(null, Idempotent.class, true), new InboxAdvice());
     setProxyTargetClass(true);
-    // Run before Spring Kafka's bean post-processor, so that Spring Kafka gets the proxy that already has InboxAdvice.
+    // Run before Spring Kafka's bean post-processor, so that Spring Kafka gets the proxy that
+    // already has InboxAdvice.
     setOrder(Ordered.LOWEST_PRECEDENCE - 1);
   }
 
@@ -118,7 +127,9 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
     }
     requireDistinctIds(methods);
     methods.forEach(each -> claimed.add(each.method));
-    // Register only one container post-processor for each listener. Spring Kafka can call apply() several times for the same listener, once more for each method that the listener method overrides.
+    // Register only one container post-processor for each listener. Spring Kafka can call apply()
+    // several times for the same listener, once more for each method that the listener method
+    // overrides.
     String name =
         beanNames.computeIfAbsent(
             List.of(methods, Arrays.deepToString(attributes.values().toArray())),
@@ -148,7 +159,9 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
   }
 
   /**
-   * Checks the listeners. Spring calls this method when the listener containers exist, but before any of them has started. An application event would be the alternative trigger, but such an event can also come from a child context.
+   * Checks the listeners. Spring calls this method when the listener containers exist, but before
+   * any of them has started. An application event would be the alternative trigger, but such an
+   * event can also come from a child context.
    */
   @Override
   public void start() {
@@ -213,7 +226,10 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
   }
 
   /**
-   * The container post-processor of one {@code @KafkaListener}, which connects that listener's containers to the inbox. Spring Kafka first passes it the main container, which reads the listener's own topics. The containers of the retry topics follow, and share the main container's inbox.
+   * The container post-processor of one {@code @KafkaListener}, which connects that listener's
+   * containers to the inbox. Spring Kafka first passes it the main container, which reads the
+   * listener's own topics. The containers of the retry topics follow, and share the main
+   * container's inbox.
    */
   private final class Listener
       implements ContainerPostProcessor<
@@ -282,7 +298,10 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
   }
 
   /**
-   * Whether the container reads the dead-letter topic that follows a listener's retry topics. Old inbox rows are normally pruned only if Kafka cannot redeliver their records to any container. That check ignores a dead-letter container, because its handler applies no records, and its topic may keep records forever.
+   * Whether the container reads the dead-letter topic that follows a listener's retry topics. Old
+   * inbox rows are normally pruned only if Kafka cannot redeliver their records to any container.
+   * That check ignores a dead-letter container, because its handler applies no records, and its
+   * topic may keep records forever.
    */
   private boolean readsDeadLetters(IdempotentContainer each) {
     String mainId = each.container.getMainListenerId();

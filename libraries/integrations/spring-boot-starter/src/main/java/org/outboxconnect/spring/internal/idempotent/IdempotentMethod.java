@@ -46,7 +46,8 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
 /**
- * A validated {@link Idempotent} method. The constructor refuses a method that is declared in such a way that its work for a record could be lost or done twice.
+ * A validated {@link Idempotent} method. The constructor refuses a method that is declared in such
+ * a way that its work for a record could be lost or done twice.
  */
 final class IdempotentMethod {
   private static final ParameterNameDiscoverer NAMES = new DefaultParameterNameDiscoverer();
@@ -95,7 +96,8 @@ final class IdempotentMethod {
   }
 
   /**
-   * Whether the method has a listener container. It is false for a {@code @KafkaHandler} whose class has no {@code @KafkaListener}.
+   * Whether the method has a listener container. It is false for a {@code @KafkaHandler} whose
+   * class has no {@code @KafkaListener}.
    */
   boolean hasContainer() {
     return Stream.of(method, beanClass)

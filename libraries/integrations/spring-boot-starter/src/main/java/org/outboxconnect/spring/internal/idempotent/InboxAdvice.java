@@ -23,7 +23,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class InboxAdvice implements MethodInterceptor {
 
   /**
-   * Calls the method with the records that are new. A call that does not come from the method's listener container, such as a direct call by the application, has no Kafka record. Such a call proceeds unchanged.
+   * Calls the method with the records that are new. A call that does not come from the method's
+   * listener container, such as a direct call by the application, has no Kafka record. Such a call
+   * proceeds unchanged.
    */
   @Override
   public @Nullable Object invoke(MethodInvocation call) throws Throwable {
@@ -89,7 +91,8 @@ final class InboxAdvice implements MethodInterceptor {
       delivery.acknowledge();
       return null;
     }
-    // Replace each list argument of a batch with a copy that omits the duplicates. Copy even if there are no duplicates, because the method may sort or empty the list that it gets.
+    // Replace each list argument of a batch with a copy that omits the duplicates. Copy even if
+    // there are no duplicates, because the method may sort or empty the list that it gets.
     for (int i = 0; isBatch && i < arguments.length; i++) {
       arguments[i] = arguments[i] instanceof List<?> list ? select(list, fresh) : arguments[i];
     }
@@ -102,7 +105,10 @@ final class InboxAdvice implements MethodInterceptor {
     return result;
   }
 
-  /** Writes the records' IDs to the inbox, and returns the indexes of the new records. A record can have several IDs, and is new if none of them was already in the inbox. */
+  /**
+   * Writes the records' IDs to the inbox, and returns the indexes of the new records. A record can
+   * have several IDs, and is new if none of them was already in the inbox.
+   */
   private static int[] recordNew(InboxBinding binding, List<List<UUID>> ids) {
     List<InboxOutcome> outcomes =
         binding.inbox().record(ids.stream().flatMap(List::stream).toList());
@@ -119,7 +125,8 @@ final class InboxAdvice implements MethodInterceptor {
   }
 
   private static <T> List<T> select(List<T> all, int[] indexes) {
-    // Copy the list first, because the container passes a linked list, in which access by index is slow.
+    // Copy the list first, because the container passes a linked list, in which access by index is
+    // slow.
     List<T> indexed = new ArrayList<>(all);
     List<T> selected = new ArrayList<>(indexes.length);
     IntStream.of(indexes).forEach(index -> selected.add(indexed.get(index)));

@@ -39,7 +39,9 @@ import org.springframework.util.ClassUtils;
  * Connects one {@code @Idempotent} method to its inbox under one consumer name, and derives the IDs
  * under which its records are stored there.
  *
- * @param replays used only to derive the IDs of replayed events. In a replay, an operator has past events published again. If the replay is addressed to this consumer, each event gets a new ID, so that it is applied once more
+ * @param replays used only to derive the IDs of replayed events. In a replay, an operator has past
+ *     events published again. If the replay is addressed to this consumer, each event gets a new
+ *     ID, so that it is applied once more
  */
 record InboxBinding(
     IdempotentMethod method,
@@ -137,7 +139,9 @@ record InboxBinding(
   }
 
   /**
-   * Returns the names under which the inbox may have recorded a topic's records. The first is the topic's own name. If the topic is configured as a mirror, that is, a copy of another topic, the name of that original topic follows.
+   * Returns the names under which the inbox may have recorded a topic's records. The first is the
+   * topic's own name. If the topic is configured as a mirror, that is, a copy of another topic, the
+   * name of that original topic follows.
    */
   Stream<String> namesOf(String topic) {
     return Stream.of(topic, mirroredTopics.getOrDefault(topic, topic)).distinct();
@@ -153,7 +157,10 @@ record InboxBinding(
     String key = method.idOf(arguments);
     List<UUID> ids =
         namesOf(origin.topic()).map(topic -> idIn(topic, key, record, origin)).distinct().toList();
-    // Warn if two different records have the same ID, because the second would be skipped as a duplicate. Records normally count as different if their checksums differ. If the ID comes from a business key (the id expression of @Idempotent), real duplicates may differ in content. Such records count as different only if they go to different listener methods.
+    // Warn if two different records have the same ID, because the second would be skipped as a
+    // duplicate. Records normally count as different if their checksums differ. If the ID comes
+    // from a business key (the id expression of @Idempotent), real duplicates may differ in
+    // content. Such records count as different only if they go to different listener methods.
     reused.note(
         ids.get(0),
         key == null ? checksum(record) : method.method.hashCode(),
@@ -165,7 +172,9 @@ record InboxBinding(
   }
 
   /**
-   * Whether an earlier release has recorded the record under a truncated ID. A header {@code eventId} can look like a UUID, but have its hyphens in other positions. Releases up to 0.7.0 dropped digits when they parsed such a value.
+   * Whether an earlier release has recorded the record under a truncated ID. A header {@code
+   * eventId} can look like a UUID, but have its hyphens in other positions. Releases up to 0.7.0
+   * dropped digits when they parsed such a value.
    */
   boolean wasAppliedEarlier(
       ConsumerRecord<?, ?> record, IdempotentContainer container, @Nullable Object[] arguments) {
@@ -195,8 +204,14 @@ record InboxBinding(
   }
 
   /**
-   * Returns a record's inbox ID for one of the topic names from {@link #namesOf}. The ID is derived from the business key, which is the value of the id expression of {@code @Idempotent}. Without that key, it is derived from the event ID, and without an event ID, from the record's position in Kafka. <p>An ID from a position always uses the topic that was read, and never the name of a mirror's original topic. A mirror has its own offsets, so the same position in the original
-   * topic could belong to a different record.
+   * Returns a record's inbox ID for one of the topic names from {@link #namesOf}. The ID is derived
+   * from the business key, which is the value of the id expression of {@code @Idempotent}. Without
+   * that key, it is derived from the event ID, and without an event ID, from the record's position
+   * in Kafka.
+   *
+   * <p>An ID from a position always uses the topic that was read, and never the name of a mirror's
+   * original topic. A mirror has its own offsets, so the same position in the original topic could
+   * belong to a different record.
    */
   private static UUID idIn(
       String topic, @Nullable String key, ConsumerRecord<?, ?> record, Origin origin) {
@@ -227,7 +242,9 @@ record InboxBinding(
   }
 
   /**
-   * Hashes a key or value that is a byte array, string, number or UUID. It returns 0 for any other class, because two objects of such a class may have different hash codes even if they were deserialized from the same bytes.
+   * Hashes a key or value that is a byte array, string, number or UUID. It returns 0 for any other
+   * class, because two objects of such a class may have different hash codes even if they were
+   * deserialized from the same bytes.
    */
   private static int hash(@Nullable Object content) {
     if (content instanceof byte[] bytes) {

@@ -23,7 +23,11 @@ import org.springframework.kafka.listener.adapter.FilteringBatchMessageListenerA
 import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
 import org.springframework.kafka.support.Acknowledgment;
 
-/** Adapters that wrap each call of a Spring Kafka container's listener in a {@link Delivery}. The delivery gives the inbox access to the call's records, and delays their acknowledgment until after the commit. */
+/**
+ * Adapters that wrap each call of a Spring Kafka container's listener in a {@link Delivery}. The
+ * delivery gives the inbox access to the call's records, and delays their acknowledgment until
+ * after the commit.
+ */
 final class ListenerAdapters {
   private static final ThreadLocal<@Nullable Poll> UNFILTERED = new ThreadLocal<>();
 
@@ -74,7 +78,9 @@ final class ListenerAdapters {
   }
 
   /**
-   * The adapter for a batch listener with a {@code RecordFilterStrategy}. It runs that filter before the {@link Delivery} is created, because the filter can return a different list of records, and the delivery needs the filtered list.
+   * The adapter for a batch listener with a {@code RecordFilterStrategy}. It runs that filter
+   * before the {@link Delivery} is created, because the filter can return a different list of
+   * records, and the delivery needs the filtered list.
    */
   private static final class FilteredBatches
       extends FilteringBatchMessageListenerAdapter<Object, Object> {
@@ -136,7 +142,9 @@ final class ListenerAdapters {
           // The exception names no record of this batch, so the whole batch counts as failed.
           throw new ListenerExecutionFailedException(e.getMessage(), partial.getCause());
         }
-        // Call the listener again for the records that precede the failed record. The rollback has also undone their changes. The container's error handler will commit their offsets, so without this call they would be lost.
+        // Call the listener again for the records that precede the failed record. The rollback has
+        // also undone their changes. The container's error handler will commit their offsets, so
+        // without this call they would be lost.
         applyAgain(records, delivery.polledBefore(List.of(failed)), acknowledgment, consumer);
         throw new ListenerExecutionFailedException(
             e.getMessage(),
@@ -180,7 +188,10 @@ final class ListenerAdapters {
   }
 
   /**
-   * The acknowledgment for a second call of a batch listener. If one record of a batch fails or gets a {@code nack}, the whole transaction rolls back, and the records before that record are applied again in a second call. They count as acknowledged even if the listener does not acknowledge them, because Spring Kafka treats them that way.
+   * The acknowledgment for a second call of a batch listener. If one record of a batch fails or
+   * gets a {@code nack}, the whole transaction rolls back, and the records before that record are
+   * applied again in a second call. They count as acknowledged even if the listener does not
+   * acknowledge them, because Spring Kafka treats them that way.
    */
   static final class Implied extends Ignored {}
 }

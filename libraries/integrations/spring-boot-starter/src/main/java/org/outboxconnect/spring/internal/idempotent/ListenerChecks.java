@@ -56,7 +56,8 @@ final class ListenerChecks {
   }
 
   /**
-   * Reports the {@link Idempotent} beans of a child context that lacks the starter. A child context does not inherit the starter's bean post-processor, so the annotation has no effect there.
+   * Reports the {@link Idempotent} beans of a child context that lacks the starter. A child context
+   * does not inherit the starter's bean post-processor, so the annotation has no effect there.
    */
   void checkChild(ListableBeanFactory child) {
     if (child.getBeanNamesForType(IdempotentListeners.class, false, false).length == 0

@@ -31,7 +31,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
- * Ensures that in a container with a manual ack mode, only acknowledged records keep their inbox rows. An unacknowledged record is thus applied again when it is redelivered. The listener
+ * Ensures that in a container with a manual ack mode, only acknowledged records keep their inbox
+ * rows. An unacknowledged record is thus applied again when it is redelivered. The listener
  * method's own writes commit whether or not it acknowledges. They are not rolled back, because the
  * method may acknowledge later, or only every nth record, and a rollback would then lose those
  * writes.
@@ -46,7 +47,8 @@ final class ManualAcks {
   private static final Log LOG = LogFactory.getLog(ManualAcks.class);
 
   /**
-   * Matches the class names of frameworks' transaction callbacks. Those callbacks only manage the framework's own resources, and never acknowledge a record.
+   * Matches the class names of frameworks' transaction callbacks. Those callbacks only manage the
+   * framework's own resources, and never acknowledge a record.
    */
   private static final Pattern FRAMEWORKS =
       Pattern.compile(
@@ -64,9 +66,11 @@ final class ManualAcks {
   private final boolean takesAcknowledgment;
 
   /**
-   * Whether the inbox rows of unacknowledged records are removed. They are removed if the method has an {@code Acknowledgment} parameter. If the method can reach the acknowledgment only through the message headers, they are removed only under {@code outbox.strict}. The
-   * reason is that such a method may take the headers for another purpose, never acknowledge, and
-   * rely on the inbox rows alone to skip redelivered records.
+   * Whether the inbox rows of unacknowledged records are removed. They are removed if the method
+   * has an {@code Acknowledgment} parameter. If the method can reach the acknowledgment only
+   * through the message headers, they are removed only under {@code outbox.strict}. The reason is
+   * that such a method may take the headers for another purpose, never acknowledge, and rely on the
+   * inbox rows alone to skip redelivered records.
    */
   private final boolean removesRows;
 
@@ -113,7 +117,10 @@ final class ManualAcks {
             .anyMatch(carrier -> carrier.isAssignableFrom(single));
   }
 
-  /** Returns a description of the problem, if there is one, that prevents this class from removing the inbox rows of unacknowledged records. */
+  /**
+   * Returns a description of the problem, if there is one, that prevents this class from removing
+   * the inbox rows of unacknowledged records.
+   */
   Optional<String> obstacle() {
     if (!takesAcknowledgment) {
       return Optional.of(
@@ -160,7 +167,9 @@ final class ManualAcks {
   }
 
   /**
-   * Handles a transaction that is aborted because the method has caught an SQL error. If the method was given one record, the transaction is marked for rollback. If it was given a batch, the first unacknowledged record is reported as the failed record.
+   * Handles a transaction that is aborted because the method has caught an SQL error. If the method
+   * was given one record, the transaction is marked for rollback. If it was given a batch, the
+   * first unacknowledged record is reported as the failed record.
    */
   private static void rollBack(List<List<UUID>> ids, int acknowledged) {
     if (ids.size() == 1) {
@@ -234,8 +243,11 @@ final class ManualAcks {
   }
 
   /**
-   * Removes inbox rows, and returns false if the transaction has failed. The DELETE privilege is normally checked at startup, but that is not possible for a tenant's database behind a routing data source. So if the database denies the DELETE here, this method remembers the denial and throws. When the record is then retried, no removal is attempted, so the record keeps
-   * its inbox row.
+   * Removes inbox rows, and returns false if the transaction has failed. The DELETE privilege is
+   * normally checked at startup, but that is not possible for a tenant's database behind a routing
+   * data source. So if the database denies the DELETE here, this method remembers the denial and
+   * throws. When the record is then retried, no removal is attempted, so the record keeps its inbox
+   * row.
    */
   private boolean remove(List<UUID> ids) {
     try {

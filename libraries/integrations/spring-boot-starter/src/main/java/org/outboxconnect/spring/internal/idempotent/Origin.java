@@ -8,7 +8,10 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.springframework.kafka.support.KafkaHeaders;
 
-/** The position and the timestamp that a record had in its original topic, before any move to a retry topic. */
+/**
+ * The position and the timestamp that a record had in its original topic, before any move to a
+ * retry topic.
+ */
 record Origin(String topic, int partition, long offset, long timestamp) {
   static Origin of(ConsumerRecord<?, ?> record) {
     return new Origin(record.topic(), record.partition(), record.offset(), record.timestamp());

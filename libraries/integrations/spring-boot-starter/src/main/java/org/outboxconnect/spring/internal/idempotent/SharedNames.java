@@ -13,8 +13,9 @@ import org.outboxconnect.spring.internal.ConsumerStates;
 import org.springframework.kafka.support.TopicPartitionOffset;
 
 /**
- * Finds pairs of listeners that share a Kafka group, or a consumer name in the inbox. Each listener of such a pair misses the records that the other has applied. A record's ID in the inbox is derived from its topic too, so
- * a shared name is harmless unless the listeners also share a topic.
+ * Finds pairs of listeners that share a Kafka group, or a consumer name in the inbox. Each listener
+ * of such a pair misses the records that the other has applied. A record's ID in the inbox is
+ * derived from its topic too, so a shared name is harmless unless the listeners also share a topic.
  */
 final class SharedNames {
   private static final Pattern FIXED_START = Pattern.compile("\\^?([\\w.-]*)(?![?*{])");
@@ -24,7 +25,8 @@ final class SharedNames {
   private SharedNames() {}
 
   /**
-   * Returns a message for each conflict between a listener method and another listener. The messages have no subject, because the caller puts the method's name in front of them.
+   * Returns a message for each conflict between a listener method and another listener. The
+   * messages have no subject, because the caller puts the method's name in front of them.
    */
   static List<String> of(
       IdempotentContainer own,
@@ -55,7 +57,8 @@ final class SharedNames {
         own.bindings.containsKey(theirs.method().method)
             && ours.method().beanClass.equals(theirs.method().beanClass);
     if (sharesGroup ? isSame : !sharesName) {
-      // There is no conflict: either the listeners share neither a group nor an inbox name, or they are two members of one group that call the same method.
+      // There is no conflict: either the listeners share neither a group nor an inbox name, or they
+      // are two members of one group that call the same method.
       return false;
     } else if (!partitions(own).isEmpty() && !partitions(other).isEmpty()) {
       return !Collections.disjoint(partitions(own), partitions(other));

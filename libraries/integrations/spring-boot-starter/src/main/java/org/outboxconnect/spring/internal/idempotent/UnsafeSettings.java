@@ -25,7 +25,10 @@ import org.springframework.kafka.listener.adapter.RecordMessagingMessageListener
 import org.springframework.transaction.interceptor.TransactionInterceptor;
 
 /**
- * Finds the settings that could commit an inbox row although the listener's work is incomplete. The check uses a list of the container properties and listener adapters that the integration tests {@code ListenerModesIT} and {@code IdempotentIT} cover. It reports the use of any other property or adapter, including those that a later version of Spring Kafka adds.
+ * Finds the settings that could commit an inbox row although the listener's work is incomplete. The
+ * check uses a list of the container properties and listener adapters that the integration tests
+ * {@code ListenerModesIT} and {@code IdempotentIT} cover. It reports the use of any other property
+ * or adapter, including those that a later version of Spring Kafka adds.
  */
 final class UnsafeSettings {
   private static final Set<String> PROVEN_PROPERTIES =
@@ -68,7 +71,8 @@ final class UnsafeSettings {
   private UnsafeSettings() {}
 
   /**
-   * Returns a message for each unsafe setting of a listener method. The messages have no subject, because the caller puts the method's name in front of them.
+   * Returns a message for each unsafe setting of a listener method. The messages have no subject,
+   * because the caller puts the method's name in front of them.
    */
   static List<String> of(
       IdempotentContainer hooked, InboxBinding binding, ListableBeanFactory beans) {
@@ -80,7 +84,8 @@ final class UnsafeSettings {
     }
     if (Singletons.anyMatch(beans, KafkaOperations.class, each -> each.isTransactional())
         || Singletons.anyMatch(beans, ProducerFactory.class, each -> each.transactionCapable())) {
-      // The application has a transactional KafkaTemplate or producer factory. A template's Kafka transaction commits after the database transaction, so it can still
+      // The application has a transactional KafkaTemplate or producer factory. A template's Kafka
+      // transaction commits after the database transaction, so it can still
       // abort when the inbox row is already committed.
       problems.add(KAFKA_TRANSACTIONS);
     }

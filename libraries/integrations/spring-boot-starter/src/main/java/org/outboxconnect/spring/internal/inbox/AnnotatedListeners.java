@@ -86,7 +86,9 @@ final class AnnotatedListeners implements SmartInitializingSingleton, SmartLifec
           method -> AnnotatedElementUtils.findMergedAnnotation(method, InboxEventListener.class);
       found.putAll(MethodIntrospector.selectMethods(type, lookup));
     } catch (IllegalStateException | LinkageError unresolvable) {
-      // Skip a bean whose class cannot be inspected, as Spring does when it searches for @EventListener methods. A library's bean may refer to optional classes that are not on the class path.
+      // Skip a bean whose class cannot be inspected, as Spring does when it searches for
+      // @EventListener methods. A library's bean may refer to optional classes that are not on the
+      // class path.
       LogFactory.getLog(getClass()).debug("Cannot inspect bean " + beanName, unresolvable);
     }
     found.forEach(

@@ -52,7 +52,8 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
   private final List<ManagedConsumer> consumers = new CopyOnWriteArrayList<>();
 
   /**
-   * Creates an empty registry. The callback {@code storage} configures each consumer's builder with the location of the inbox, and with the external storage for large payloads.
+   * Creates an empty registry. The callback {@code storage} configures each consumer's builder with
+   * the location of the inbox, and with the external storage for large payloads.
    */
   ConsumerRegistry(
       ListenerProperties properties,
@@ -133,7 +134,9 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
     Optional.ofNullable(properties.redriveInterval()).ifPresent(builder::redriveEvery);
     Optional.ofNullable(contexts.of(dispatch)).ifPresent(builder::context);
     if (traced.isPresent()) {
-      // Turn the consumer's built-in tracing off, because the Tracing bean already wraps the handler in a span. With a global OpenTelemetry instance, the built-in tracing would add a second span.
+      // Turn the consumer's built-in tracing off, because the Tracing bean already wraps the
+      // handler in a span. With a global OpenTelemetry instance, the built-in tracing would add a
+      // second span.
       builder.tracing(InboxTracing.off());
     }
     builder.listener(metrics(subscription.name()));
@@ -144,7 +147,12 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
 
   /**
    * Decides what to do after a failure. The listener annotation's attributes {@code retryOn},
-   * {@code waitOn} and {@code deadLetterOn} take precedence over the failure policy. <p>If deserialization has failed, a {@link DeserializationFailure} wraps the deserializer's own exception. The attributes are first matched against that inner exception. They are then matched against the wrapper, unless the policy says to wait. An attribute that lists the wrapper in order to handle invalid payloads therefore does not apply to an outage of a schema registry.
+   * {@code waitOn} and {@code deadLetterOn} take precedence over the failure policy.
+   *
+   * <p>If deserialization has failed, a {@link DeserializationFailure} wraps the deserializer's own
+   * exception. The attributes are first matched against that inner exception. They are then matched
+   * against the wrapper, unless the policy says to wait. An attribute that lists the wrapper in
+   * order to handle invalid payloads therefore does not apply to an outage of a schema registry.
    */
   static FailureAction action(
       Dispatch dispatch, FailurePolicy policy, InboxMessage message, Throwable failure) {
@@ -179,7 +187,11 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
     return springTransactions.isSame(first, second);
   }
 
-  /** Returns the {@code MessageContext} that sets up a consumer's thread for each message, for example with a tenant. Returns null if the consumer needs no such context. The test kit, our library for an application's tests, calls this method. */
+  /**
+   * Returns the {@code MessageContext} that sets up a consumer's thread for each message, for
+   * example with a tenant. Returns null if the consumer needs no such context. The test kit, our
+   * library for an application's tests, calls this method.
+   */
   @Nullable MessageContext context(Subscription subscription) {
     return contexts.of(subscription.dispatch());
   }

@@ -19,7 +19,9 @@ import org.springframework.beans.factory.ObjectProvider;
 final class ConsumerSpans implements ConsumerRegistry.Tracing {
 
   /**
-   * The maximum age of an event whose span continues the writer's trace. The span of an older event starts a new trace, and only links to the writer's trace. The reason is that by then, tracing back ends have stopped waiting for further spans of the writer's trace.
+   * The maximum age of an event whose span continues the writer's trace. The span of an older event
+   * starts a new trace, and only links to the writer's trace. The reason is that by then, tracing
+   * back ends have stopped waiting for further spans of the writer's trace.
    */
   private static final Duration ONE_TRACE = Duration.ofMinutes(1);
 

@@ -22,7 +22,9 @@ final class DeadLetterTopics {
   private DeadLetterTopics() {}
 
   /**
-   * Waits for the brokers, then creates the subscription's dead-letter topic unless it exists. If Kafka refuses to create the topic, this method only logs a warning, because the consumer checks at its start that the topic exists.
+   * Waits for the brokers, then creates the subscription's dead-letter topic unless it exists. If
+   * Kafka refuses to create the topic, this method only logs a warning, because the consumer checks
+   * at its start that the topic exists.
    */
   static void create(Subscription subscription) throws InterruptedException {
     String topic = subscription.deadLetterTopic();

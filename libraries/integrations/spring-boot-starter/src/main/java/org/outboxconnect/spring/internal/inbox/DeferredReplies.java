@@ -19,15 +19,21 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Sends the reply of a {@code @SendTo} method after the inbox transaction has committed. That is the transaction that records the event in the inbox and in which the listener runs. Spring Kafka would send the reply as soon as the method returns. An ordinary listener's transaction has committed by then, but the inbox transaction is still open, so the reply has to be deferred. A reply to a topic that {@code outbox.kafka.topics} lists is not deferred, because it is written to the outbox in the inbox transaction.
+ * Sends the reply of a {@code @SendTo} method after the inbox transaction has committed. That is
+ * the transaction that records the event in the inbox and in which the listener runs. Spring Kafka
+ * would send the reply as soon as the method returns. An ordinary listener's transaction has
+ * committed by then, but the inbox transaction is still open, so the reply has to be deferred. A
+ * reply to a topic that {@code outbox.kafka.topics} lists is not deferred, because it is written to
+ * the outbox in the inbox transaction.
  */
 final class DeferredReplies implements MethodInterceptor {
 
   private DeferredReplies() {}
 
   /**
-   * Replaces a listener's reply template with a proxy that defers its sends. A {@code KafkaTemplate} that uses Kafka transactions is left unchanged, because its Kafka
-   * transaction already commits after the database transaction.
+   * Replaces a listener's reply template with a proxy that defers its sends. A {@code
+   * KafkaTemplate} that uses Kafka transactions is left unchanged, because its Kafka transaction
+   * already commits after the database transaction.
    */
   static void install(MessagingMessageListenerAdapter<?, ?> adapter) {
     if (SpringInternals.REPLY_TEMPLATE.on(adapter) instanceof KafkaTemplate<?, ?> template

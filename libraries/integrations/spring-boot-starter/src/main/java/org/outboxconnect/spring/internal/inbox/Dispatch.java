@@ -9,14 +9,16 @@ import org.outboxconnect.client.consumer.MessageHandler;
 /** Passes a message to the listeners of one consumer, and describes what they require. */
 interface Dispatch extends MessageHandler {
 
-  /** Whether any listener accepts the message. If no listener does, the message needs no inbox row. */
+  /**
+   * Whether any listener accepts the message. If no listener does, the message needs no inbox row.
+   */
   default boolean handles(InboxMessage message) {
     return true;
   }
 
   /**
-   * Whether several threads may call the listeners at once, each for another record key. It is false for a {@code @KafkaListener}, whose
-   * deserializers may be used by only one thread.
+   * Whether several threads may call the listeners at once, each for another record key. It is
+   * false for a {@code @KafkaListener}, whose deserializers may be used by only one thread.
    */
   default boolean allowsParallelKeys() {
     return false;
@@ -28,7 +30,10 @@ interface Dispatch extends MessageHandler {
   /** Returns the attributes of the transaction in which this message is applied. */
   ListenerTransaction transaction(InboxMessage message);
 
-  /** Returns the action, such as retrying or dead-lettering, that a listener's annotation specifies for this exception. The result is empty if no annotation names the exception. */
+  /**
+   * Returns the action, such as retrying or dead-lettering, that a listener's annotation specifies
+   * for this exception. The result is empty if no annotation names the exception.
+   */
   default Optional<FailureAction> action(InboxMessage message, Throwable failure) {
     return Optional.empty();
   }

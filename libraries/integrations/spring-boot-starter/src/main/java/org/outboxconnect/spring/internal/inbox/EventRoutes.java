@@ -14,7 +14,9 @@ import org.outboxconnect.spring.internal.EventClass;
 import org.springframework.core.annotation.MergedAnnotations;
 
 /**
- * Decides which events a listener method receives, and into which class each is deserialized. A <i>route</i> is a topic together with an event type that the method handles. This class maps each route to an event class.
+ * Decides which events a listener method receives, and into which class each is deserialized. A
+ * <i>route</i> is a topic together with an event type that the method handles. This class maps each
+ * route to an event class.
  */
 final class EventRoutes {
 
@@ -29,7 +31,8 @@ final class EventRoutes {
   /**
    * Derives the routes of a listener method, and refuses invalid ones.
    *
-   * @param parameter the class of the event parameter; {@code byte[]} if the method has no event parameter
+   * @param parameter the class of the event parameter; {@code byte[]} if the method has no event
+   *     parameter
    * @param refuse creates the exception for an invalid method; its argument describes the problem,
    *     and completes a sentence that begins with the method's name
    */
@@ -63,7 +66,9 @@ final class EventRoutes {
     }
     for (Class<?> each : subtypes.of(parameter)) {
       Optional<EventClass> event = EventClass.of(each);
-      // A subtype can inherit its event type from the @AggregateEvent annotation of a supertype. The event type then does not identify the subtype. So deserialize such events as the supertype, and let the JSON mapper choose the subtype from the payload.
+      // A subtype can inherit its event type from the @AggregateEvent annotation of a supertype.
+      // The event type then does not identify the subtype. So deserialize such events as the
+      // supertype, and let the JSON mapper choose the subtype from the payload.
       Class<?> readAs =
           event
               .flatMap(EventClass::typeInheritedFrom)
@@ -91,7 +96,9 @@ final class EventRoutes {
   }
 
   /**
-   * Refuses a parameter class that inherits its event type from a supertype, if a sibling class has the same event type. The sibling's events would also be deserialized as the parameter class, and passed to the listener method.
+   * Refuses a parameter class that inherits its event type from a supertype, if a sibling class has
+   * the same event type. The sibling's events would also be deserialized as the parameter class,
+   * and passed to the listener method.
    */
   private void requireOwnType(Class<?> parameter, String declaredType, Subtypes subtypes) {
     EventClass event = EventClass.of(parameter).orElse(null);
@@ -141,7 +148,10 @@ final class EventRoutes {
     return classes.keySet().stream().map(Route::topic).collect(Collectors.toSet());
   }
 
-  /** Returns the class into which a message is deserialized; null if no route of the listener method matches the message. */
+  /**
+   * Returns the class into which a message is deserialized; null if no route of the listener method
+   * matches the message.
+   */
   @Nullable Class<?> classOf(InboxMessage message) {
     Class<?> any = classes.get(new Route(message.topic(), null));
     // The JSON serializer of a KafkaTemplate puts the payload's class name in the header
@@ -155,7 +165,10 @@ final class EventRoutes {
   }
 
   /**
-   * Finds the old name of an event type that has been reused for another event class. An event class lists its old names in {@code @AggregateEvent.formerTypes}. The result is such a name of one of this method's event classes, if the other listener method deserializes events of that name into a different event class.
+   * Finds the old name of an event type that has been reused for another event class. An event
+   * class lists its old names in {@code @AggregateEvent.formerTypes}. The result is such a name of
+   * one of this method's event classes, if the other listener method deserializes events of that
+   * name into a different event class.
    */
   Optional<String> reusedFormerType(EventRoutes other) {
     return classes.entrySet().stream()

@@ -7,7 +7,11 @@ import java.util.function.Function;
 import org.outboxconnect.client.consumer.FailureAction;
 import org.outboxconnect.spring.InboxEventListener;
 
-/** Maps exception classes to the action that the consumer takes when a listener throws them. The rules come from the attributes {@code retryOn}, {@code waitOn} and {@code deadLetterOn} of {@link InboxEventListener}. */
+/**
+ * Maps exception classes to the action that the consumer takes when a listener throws them. The
+ * rules come from the attributes {@code retryOn}, {@code waitOn} and {@code deadLetterOn} of {@link
+ * InboxEventListener}.
+ */
 record FailureRules(Map<Class<?>, FailureAction> actions) {
 
   private static final int MAX_CAUSES = 20;

@@ -26,7 +26,10 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.kafka.config.KafkaListenerContainerFactory;
 
-/** Configures the starter's beans that consume events through the inbox. These beans open no connections unless the application has a listener. */
+/**
+ * Configures the starter's beans that consume events through the inbox. These beans open no
+ * connections unless the application has a listener.
+ */
 @AutoConfiguration
 @ConditionalOnClass(KafkaConsumer.class)
 @EnableConfigurationProperties({

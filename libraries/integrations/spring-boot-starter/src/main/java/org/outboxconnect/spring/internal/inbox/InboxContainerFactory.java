@@ -37,7 +37,10 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Runs {@code @KafkaListener} methods on an {@link InboxConsumer}. For each listener, this class first lets the application's default container factory build an ordinary Spring Kafka container. That container is never started. It only supplies the message listener and the settings, so that the default factory's converter, filter and settings still apply.
+ * Runs {@code @KafkaListener} methods on an {@link InboxConsumer}. For each listener, this class
+ * first lets the application's default container factory build an ordinary Spring Kafka container.
+ * That container is never started. It only supplies the message listener and the settings, so that
+ * the default factory's converter, filter and settings still apply.
  */
 final class InboxContainerFactory
     implements KafkaListenerContainerFactory<MessageListenerContainer> {
@@ -104,7 +107,9 @@ final class InboxContainerFactory
   }
 
   /**
-   * Returns the transaction attributes that an endpoint's listener requests with {@code @Transactional}. All {@code @KafkaHandler} methods of a class must request the same attributes, because the transaction begins before Spring Kafka chooses the method for a record.
+   * Returns the transaction attributes that an endpoint's listener requests with
+   * {@code @Transactional}. All {@code @KafkaHandler} methods of a class must request the same
+   * attributes, because the transaction begins before Spring Kafka chooses the method for a record.
    */
   private ListenerTransaction transaction(KafkaListenerEndpoint endpoint) {
     if (!(endpoint instanceof MethodKafkaListenerEndpoint<?, ?> annotated)) {

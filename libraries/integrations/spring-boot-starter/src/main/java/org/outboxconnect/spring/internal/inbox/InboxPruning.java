@@ -21,7 +21,10 @@ import org.outboxconnect.spring.internal.KafkaClientSettings;
 import org.outboxconnect.spring.internal.OutboxProperties;
 import org.springframework.context.ApplicationContext;
 
-/** The housekeeping job that deletes old inbox rows. It covers the consumers that the starter manages, and any further consumers that the application declares with {@link InboxSource} beans. */
+/**
+ * The housekeeping job that deletes old inbox rows. It covers the consumers that the starter
+ * manages, and any further consumers that the application declares with {@link InboxSource} beans.
+ */
 final class InboxPruning implements HousekeepingTask {
 
   private static final String SERVERS = "bootstrap.servers";
@@ -91,7 +94,9 @@ final class InboxPruning implements HousekeepingTask {
 
   /**
    * Whether the Kafka cluster of an {@code @Idempotent} listener could redeliver events whose inbox
-   * rows would be pruned. If so, this method logs the reasons. The pruner itself checks only one Kafka cluster. A listener that reads a different cluster needs this separate check, because a topic of the same name can have a different retention in that cluster.
+   * rows would be pruned. If so, this method logs the reasons. The pruner itself checks only one
+   * Kafka cluster. A listener that reads a different cluster needs this separate check, because a
+   * topic of the same name can have a different retention in that cluster.
    */
   private boolean canBeRedelivered(Reader reader) throws SQLException {
     List<PruneReason> reasons =

@@ -30,7 +30,14 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Reports to the {@link ListenerGuard} which database and isolation level a transactional method or a transaction template requests. An inbox listener runs in a transaction that the starter has already begun, and the methods and templates that the listener calls join that transaction. The guard fails the listener if that transaction cannot provide what they request. Spring has no callback for joining a transaction, so this class wraps the attribute sources of the application's transaction interceptors, and the transaction managers of its templates. Spring's setting {@code validateExistingTransaction} is not an alternative, because it would affect the application's other transactions too.
+ * Reports to the {@link ListenerGuard} which database and isolation level a transactional method or
+ * a transaction template requests. An inbox listener runs in a transaction that the starter has
+ * already begun, and the methods and templates that the listener calls join that transaction. The
+ * guard fails the listener if that transaction cannot provide what they request. Spring has no
+ * callback for joining a transaction, so this class wraps the attribute sources of the
+ * application's transaction interceptors, and the transaction managers of its templates. Spring's
+ * setting {@code validateExistingTransaction} is not an alternative, because it would affect the
+ * application's other transactions too.
  */
 final class JoinObserver implements BeanPostProcessor {
 
@@ -88,7 +95,9 @@ final class JoinObserver implements BeanPostProcessor {
   }
 
   /**
-   * Whether the bean is a Spring Data repository factory. For such a factory bean, the caller inspects the repository that it produces. The objects of other factory beans are not inspected, because requesting such an object might create it.
+   * Whether the bean is a Spring Data repository factory. For such a factory bean, the caller
+   * inspects the repository that it produces. The objects of other factory beans are not inspected,
+   * because requesting such an object might create it.
    */
   private static boolean isRepositoryFactory(Object bean) {
     return ClassUtils.getAllInterfacesAsSet(bean).stream()
@@ -102,7 +111,9 @@ final class JoinObserver implements BeanPostProcessor {
   }
 
   /**
-   * Observes a bean and, if it is a proxy, its interceptors and its target. The interceptors must be taken from the proxy, because a Spring Data repository has a transaction interceptor of its own, which is not a bean.
+   * Observes a bean and, if it is a proxy, its interceptors and its target. The interceptors must
+   * be taken from the proxy, because a Spring Data repository has a transaction interceptor of its
+   * own, which is not a bean.
    */
   private void inspect(Object bean) {
     if (bean instanceof Advised proxy) {
@@ -114,7 +125,8 @@ final class JoinObserver implements BeanPostProcessor {
   }
 
   /**
-   * Observes an object and the transaction templates in its fields. The fields are searched because a service usually creates its template in its constructor, so the template is not a bean.
+   * Observes an object and the transaction templates in its fields. The fields are searched because
+   * a service usually creates its template in its constructor, so the template is not a bean.
    */
   private void inspectTarget(Object target) {
     observe(target);
@@ -129,7 +141,8 @@ final class JoinObserver implements BeanPostProcessor {
               TransactionOperations.class.isAssignableFrom(field.getType())
                   && !Modifier.isStatic(field.getModifiers()));
     } catch (IllegalStateException unresolvable) {
-      // Skip this bean's fields, because they cannot be listed. That happens if a library's bean has a field whose type is an optional class that is not on the class path.
+      // Skip this bean's fields, because they cannot be listed. That happens if a library's bean
+      // has a field whose type is an optional class that is not on the class path.
     }
   }
 
@@ -187,7 +200,9 @@ final class JoinObserver implements BeanPostProcessor {
       String qualifier = requireNonNullElse(attribute.getQualifier(), "");
       if (qualifier.isEmpty()
           && SpringInternals.MANAGER_NAME.on(interceptor) instanceof String name) {
-        // The method's annotation names no transaction manager, so use the interceptor's default manager. Spring Data's transactionManagerRef, for example, sets that default for a repository.
+        // The method's annotation names no transaction manager, so use the interceptor's default
+        // manager. Spring Data's transactionManagerRef, for example, sets that default for a
+        // repository.
         qualifier = name;
       }
       TransactionManager manager =

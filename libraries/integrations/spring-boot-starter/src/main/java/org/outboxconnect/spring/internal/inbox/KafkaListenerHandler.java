@@ -17,7 +17,8 @@ import org.springframework.messaging.MessagingException;
 final class KafkaListenerHandler implements Dispatch {
 
   /**
-   * An acknowledgment that does nothing. The inbox consumer commits the offset after the database transaction, whether or not the listener method acknowledges the record.
+   * An acknowledgment that does nothing. The inbox consumer commits the offset after the database
+   * transaction, whether or not the listener method acknowledges the record.
    */
   private static final Acknowledgment IGNORED = () -> {};
 
@@ -59,7 +60,9 @@ final class KafkaListenerHandler implements Dispatch {
       listener.onMessage(record, IGNORED, null);
     } catch (ListenerExecutionFailedException e) {
       Throwable thrown = e.getCause();
-      // Rethrow the failure, unless noRollbackFor in the listener's @Transactional names the exception. A MessagingException or ConversionException is always rethrown, because it comes from converting the arguments, so the listener method has not run.
+      // Rethrow the failure, unless noRollbackFor in the listener's @Transactional names the
+      // exception. A MessagingException or ConversionException is always rethrown, because it comes
+      // from converting the arguments, so the listener method has not run.
       if (thrown == null
           || thrown instanceof MessagingException
           || thrown instanceof ConversionException

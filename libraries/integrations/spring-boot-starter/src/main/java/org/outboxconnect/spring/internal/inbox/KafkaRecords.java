@@ -25,7 +25,9 @@ public final class KafkaRecords {
   private final Deserializer<?> values;
 
   /**
-   * Creates a converter that uses the consumer factory's deserializers. If the factory has no deserializer instance for keys or for values, this constructor instantiates the class that the Kafka settings name.
+   * Creates a converter that uses the consumer factory's deserializers. If the factory has no
+   * deserializer instance for keys or for values, this constructor instantiates the class that the
+   * Kafka settings name.
    */
   public KafkaRecords(ConsumerFactory<?, ?> consumers, Map<String, Object> kafka) {
     keys = deserializer(consumers.getKeyDeserializer(), kafka, true);

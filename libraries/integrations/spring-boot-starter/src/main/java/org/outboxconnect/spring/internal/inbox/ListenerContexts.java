@@ -32,7 +32,9 @@ final class ListenerContexts {
   }
 
   /**
-   * Checks the transaction managers that a consumer's listeners name. If a manager uses a database other than the application's primary database, this method also installs an inbox in that database.
+   * Checks the transaction managers that a consumer's listeners name. If a manager uses a database
+   * other than the application's primary database, this method also installs an inbox in that
+   * database.
    */
   synchronized void prepare(Dispatch dispatch) {
     if (prepared.add(transactions.dataSource(""))) {
@@ -59,7 +61,10 @@ final class ListenerContexts {
   }
 
   /**
-   * Returns one context that opens all {@code MessageContext} beans, and then selects the transaction attributes of the message's listener. The result is null if there are no such beans and all listeners use the default attributes. Only a consumer without a context may apply a whole poll in one transaction.
+   * Returns one context that opens all {@code MessageContext} beans, and then selects the
+   * transaction attributes of the message's listener. The result is null if there are no such beans
+   * and all listeners use the default attributes. Only a consumer without a context may apply a
+   * whole poll in one transaction.
    */
   @Nullable MessageContext of(Dispatch dispatch) {
     List<MessageContext> contexts =

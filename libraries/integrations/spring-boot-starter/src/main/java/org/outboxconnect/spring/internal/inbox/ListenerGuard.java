@@ -28,12 +28,19 @@ import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Fails an inbox listener that requests something that its transaction cannot provide. The starter begins that transaction and inserts the inbox row before it calls the listener. It is then too late for the listener to request a stricter isolation level, or to select another database of a routing data source. It is also too late to lock a table before the transaction's snapshot is taken. Without this guard, such requests would be silently ignored.
+ * Fails an inbox listener that requests something that its transaction cannot provide. The starter
+ * begins that transaction and inserts the inbox row before it calls the listener. It is then too
+ * late for the listener to request a stricter isolation level, or to select another database of a
+ * routing data source. It is also too late to lock a table before the transaction's snapshot is
+ * taken. Without this guard, such requests would be silently ignored.
  */
 final class ListenerGuard {
 
   /**
-   * Finds the tables that this transaction has locked with LOCK TABLE. DDL statements take the same kinds of lock, so the query excludes the tables that this transaction has changed with DDL. DDL writes the table's row in {@code pg_class}, and the {@code xmin} of a row that this transaction has written has an age of zero or less.
+   * Finds the tables that this transaction has locked with LOCK TABLE. DDL statements take the same
+   * kinds of lock, so the query excludes the tables that this transaction has changed with DDL. DDL
+   * writes the table's row in {@code pg_class}, and the {@code xmin} of a row that this transaction
+   * has written has an age of zero or less.
    */
   private static final String HAS_LOCKED_TABLE =
       """
@@ -59,13 +66,19 @@ final class ListenerGuard {
     /**
      * The routing data source whose selected database must not change during the call. It is null
      * if there is no router to watch. For a listener with its own {@code @Transactional}, it also
-     * becomes null at the first statement, because that statement would fix the transaction's database even without an inbox. A later change of the router's lookup key would have no effect anyway.
+     * becomes null at the first statement, because that statement would fix the transaction's
+     * database even without an inbox. A later change of the router's lookup key would have no
+     * effect anyway.
      */
     @Nullable AbstractRoutingDataSource router;
 
     final Optional<Object> target;
 
-    /** The exception that the guard has thrown during this call; null if it has thrown none. The guard throws it again after the listener returns, so the event fails even if the listener has caught the exception. */
+    /**
+     * The exception that the guard has thrown during this call; null if it has thrown none. The
+     * guard throws it again after the listener returns, so the event fails even if the listener has
+     * caught the exception.
+     */
     @Nullable RuntimeException refusal;
 
     Call(DataSource source, Connection connection, ListenerTransaction declared) {
@@ -79,7 +92,8 @@ final class ListenerGuard {
                   any -> !declared.isDeclared() || source instanceof LazyConnectionDataSourceProxy);
       this.target = found.flatMap(DataSources::currentTarget);
       // Ask the router for its target a second time, and do not watch the router if the answers
-      // differ. A router that balances load chooses another target each time, which the guard would mistake for a change by the listener.
+      // differ. A router that balances load chooses another target each time, which the guard would
+      // mistake for a change by the listener.
       this.router =
           found.filter(each -> DataSources.currentTarget(each).equals(target)).orElse(null);
     }
@@ -105,7 +119,9 @@ final class ListenerGuard {
   }
 
   /**
-   * Checks the database and the isolation level that a {@code @Transactional} method or a {@code TransactionTemplate} requests. {@link JoinObserver} calls this before the method or template joins the current transaction of its data source.
+   * Checks the database and the isolation level that a {@code @Transactional} method or a {@code
+   * TransactionTemplate} requests. {@link JoinObserver} calls this before the method or template
+   * joins the current transaction of its data source.
    */
   void beforeJoining(
       Supplier<Optional<DataSource>> source, TransactionDefinition wanted, Supplier<String> name) {
@@ -187,7 +203,9 @@ final class ListenerGuard {
   }
 
   /**
-   * Creates the exception for a problem, and stores it in the running call. This method also logs each message once, because the consumer logs only the types of exceptions, not their messages. Logging this message is safe, because it contains no payload.
+   * Creates the exception for a problem, and stores it in the running call. This method also logs
+   * each message once, because the consumer logs only the types of exceptions, not their messages.
+   * Logging this message is safe, because it contains no payload.
    */
   private IllegalTransactionStateException refuse(String problem) {
     if (logged.add(problem)) {

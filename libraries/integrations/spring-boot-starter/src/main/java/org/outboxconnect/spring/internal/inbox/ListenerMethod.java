@@ -47,7 +47,8 @@ final class ListenerMethod {
   /**
    * Validates a listener method and reads its declarations.
    *
-   * @param placeholders resolves Spring's property placeholders in the value of an annotation attribute
+   * @param placeholders resolves Spring's property placeholders in the value of an annotation
+   *     attribute
    * @param topicOf gives the topic of an event class
    * @throws IllegalStateException if the method cannot be a listener
    */
@@ -172,8 +173,10 @@ final class ListenerMethod {
   }
 
   /**
-   * Throws if an old name of an event type has been reused. That is the case if this listener method's event class lists the name in {@code formerTypes}, while the other method deserializes events of that name into a different event class. Both methods would then get events
-   * that are meant for only one of them.
+   * Throws if an old name of an event type has been reused. That is the case if this listener
+   * method's event class lists the name in {@code formerTypes}, while the other method deserializes
+   * events of that name into a different event class. Both methods would then get events that are
+   * meant for only one of them.
    */
   void requireDistinctTypes(ListenerMethod other) {
     routes
@@ -191,7 +194,9 @@ final class ListenerMethod {
   }
 
   /**
-   * Whether the listener method accepts a message. A message without an event type counts as accepted, because it may be meant for this method and must not be skipped silently. {@link #offer} throws for such a message if no event class can be found for it.
+   * Whether the listener method accepts a message. A message without an event type counts as
+   * accepted, because it may be meant for this method and must not be skipped silently. {@link
+   * #offer} throws for such a message if no event class can be found for it.
    */
   boolean takes(InboxMessage message) {
     return topics.contains(message.topic())

@@ -15,7 +15,9 @@ import org.outboxconnect.client.consumer.InboxMessage;
 record ListenerMethods(List<ListenerMethod> methods) implements Dispatch {
 
   /**
-   * Checks the listener methods against each other. Methods that receive the same message must request the same transaction attributes. In addition, the old name of one event class's type must not be in use for a different event class.
+   * Checks the listener methods against each other. Methods that receive the same message must
+   * request the same transaction attributes. In addition, the old name of one event class's type
+   * must not be in use for a different event class.
    */
   void requireConsistency(BiPredicate<ListenerTransaction, ListenerTransaction> isSame) {
     for (ListenerMethod first : methods) {

@@ -20,9 +20,12 @@ import org.springframework.transaction.interceptor.RuleBasedTransactionAttribute
 import org.springframework.transaction.interceptor.TransactionAttribute;
 
 /**
- * The attributes that a listener's {@code @Transactional} requests. The starter uses these attributes to begin the <i>inbox transaction</i>, in which it records the event in the inbox. The listener then joins that transaction.
+ * The attributes that a listener's {@code @Transactional} requests. The starter uses these
+ * attributes to begin the <i>inbox transaction</i>, in which it records the event in the inbox. The
+ * listener then joins that transaction.
  *
- * @param manager the qualifier of the transaction manager; empty for the application's primary transaction manager
+ * @param manager the qualifier of the transaction manager; empty for the application's primary
+ *     transaction manager
  * @param isDeclared false if no {@code @Transactional} applies to the listener method
  */
 record ListenerTransaction(
@@ -92,12 +95,18 @@ record ListenerTransaction(
     return JOINING.contains(definition.getPropagationBehavior());
   }
 
-  /** Whether both transactions have the same isolation level, timeout and labels. Their transaction managers are not compared. */
+  /**
+   * Whether both transactions have the same isolation level, timeout and labels. Their transaction
+   * managers are not compared.
+   */
   boolean beginsLike(ListenerTransaction other) {
     return isolation == other.isolation && timeout == other.timeout && labels.equals(other.labels);
   }
 
-  /** Returns the rules from the attribute {@code noRollbackFor}, which names the exceptions after which the transaction still commits. */
+  /**
+   * Returns the rules from the attribute {@code noRollbackFor}, which names the exceptions after
+   * which the transaction still commits.
+   */
   List<RollbackRuleAttribute> commitRules() {
     return rollbackRules.stream().filter(NoRollbackRuleAttribute.class::isInstance).toList();
   }
@@ -112,7 +121,10 @@ record ListenerTransaction(
   }
 
   /**
-   * Whether the transaction commits although the listener method has thrown this exception. It commits only if {@code noRollbackFor} names the exception, and the event then counts as applied. Any other exception rolls the transaction back, because the event will be retried. Unlike Spring's default, this also applies to checked exceptions.
+   * Whether the transaction commits although the listener method has thrown this exception. It
+   * commits only if {@code noRollbackFor} names the exception, and the event then counts as
+   * applied. Any other exception rolls the transaction back, because the event will be retried.
+   * Unlike Spring's default, this also applies to checked exceptions.
    */
   boolean commitsAfter(Throwable thrown, Object event) {
     List<RollbackRuleAttribute> rules = new ArrayList<>(rollbackRules);

@@ -46,7 +46,10 @@ final class ManagedConsumer {
     return !threads.stream().allMatch(ConsumerThread::isAlive);
   }
 
-  /** Stops all threads at the same time. The returned future completes when all their consumers have left the Kafka consumer group. */
+  /**
+   * Stops all threads at the same time. The returned future completes when all their consumers have
+   * left the Kafka consumer group.
+   */
   synchronized CompletableFuture<Void> stop() {
     List<ConsumerThread> stopping = threads;
     threads = List.of();

@@ -114,7 +114,9 @@ final class SpringTransactionRunner implements TransactionRunner {
   }
 
   /**
-   * Makes {@link #run} use the wanted transaction manager and attributes on this thread, until the returned object is closed. Returns null if the wanted attributes are the defaults, because nothing has to change then.
+   * Makes {@link #run} use the wanted transaction manager and attributes on this thread, until the
+   * returned object is closed. Returns null if the wanted attributes are the defaults, because
+   * nothing has to change then.
    */
   @Nullable AutoCloseable select(ListenerTransaction wanted) {
     if (isSame(wanted, ListenerTransaction.UNDECLARED)) {
@@ -153,7 +155,10 @@ final class SpringTransactionRunner implements TransactionRunner {
     return resolve(manager).dataSource;
   }
 
-  /** Returns the data sources that have an inbox: the primary data source, and the data source of each transaction manager that a listener names. */
+  /**
+   * Returns the data sources that have an inbox: the primary data source, and the data source of
+   * each transaction manager that a listener names.
+   */
   Set<DataSource> dataSources() {
     Set<DataSource> all = new LinkedHashSet<>(List.of(dataSource("")));
     named.values().forEach(target -> all.add(target.dataSource));

@@ -13,7 +13,9 @@ import org.outboxconnect.spring.internal.CurrentMessages;
  * The topics that one consumer reads, and the listeners that apply their events.
  *
  * @param name the consumer's name in the inbox, which is also its Kafka {@code group.id}
- * @param kafka the application's Kafka client settings. The constructor removes the deserializers and the auto-commit setting, which the inbox consumer controls, and sets {@code group.id} to the name
+ * @param kafka the application's Kafka client settings. The constructor removes the deserializers
+ *     and the auto-commit setting, which the inbox consumer controls, and sets {@code group.id} to
+ *     the name
  */
 record Subscription(String name, Set<String> topics, Map<String, Object> kafka, Dispatch dispatch) {
 
@@ -41,7 +43,9 @@ record Subscription(String name, Set<String> topics, Map<String, Object> kafka, 
   }
 
   /**
-   * Returns the Kafka settings for one of the subscription's clients. If {@code client.id} or {@code group.instance.id} is configured, it gets a suffix, because these IDs must differ between clients.
+   * Returns the Kafka settings for one of the subscription's clients. If {@code client.id} or
+   * {@code group.instance.id} is configured, it gets a suffix, because these IDs must differ
+   * between clients.
    */
   Map<String, Object> kafka(String client) {
     Map<String, Object> settings = new HashMap<>(kafka);

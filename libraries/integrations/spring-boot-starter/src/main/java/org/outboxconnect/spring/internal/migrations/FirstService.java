@@ -7,7 +7,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
- * Detects that this service is about to use an outbox that another service has created. The check applies only to an outbox in a schema outside this service's search path. If two services shared an outbox, the relay of one service would park the records of the other service instead of publishing them.
+ * Detects that this service is about to use an outbox that another service has created. The check
+ * applies only to an outbox in a schema outside this service's search path. If two services shared
+ * an outbox, the relay of one service would park the records of the other service instead of
+ * publishing them.
  *
  * <p>A service is identified by the first schema of its search path. When the starter creates the
  * outbox, it records that schema in an SQL comment on the index {@code outbox_pkey}, because every
@@ -25,7 +28,9 @@ record FirstService(JdbcTemplate jdbc, String outboxSchema) {
       WHERE nspname = ? AND relname = 'outbox_pkey'""";
 
   /**
-   * Selects the first schema of the search path, which identifies this service. The query also works if that schema does not exist yet, because the application may create it later during startup.
+   * Selects the first schema of the search path, which identifies this service. The query also
+   * works if that schema does not exist yet, because the application may create it later during
+   * startup.
    */
   private static final String OWN_SCHEMA =
       """
@@ -46,7 +51,9 @@ record FirstService(JdbcTemplate jdbc, String outboxSchema) {
   }
 
   /**
-   * Returns a function that maps a migration's version to the SQL to run after that migration. For version 1, the SQL records this service as the outbox's creator. For all other versions, the SQL is empty, so an upgrade never changes the recorded creator.
+   * Returns a function that maps a migration's version to the SQL to run after that migration. For
+   * version 1, the SQL records this service as the outbox's creator. For all other versions, the
+   * SQL is empty, so an upgrade never changes the recorded creator.
    */
   IntFunction<String> record() {
     String statement = jdbc.queryForObject(WRITE, String.class, MARK + ownSchema());
@@ -55,7 +62,8 @@ record FirstService(JdbcTemplate jdbc, String outboxSchema) {
 
   /**
    * Refuses an outbox that was provably created for another service, and logs a warning if the
-   * outbox may belong to another service. Returns whether {@code outboxSchema} already contains an outbox.
+   * outbox may belong to another service. Returns whether {@code outboxSchema} already contains an
+   * outbox.
    */
   boolean check() {
     List<Seen> found = read();

@@ -29,7 +29,10 @@ final class Installation {
   private static final Log LOG = LogFactory.getLog(Installation.class);
 
   /**
-   * Checks that the outbox's append function exists. The query does not look for the table, because the writer calls only functions, and the functions can exist without the table. That happens with an adopted table, which is an application's own table that forwards its inserts to an outbox. The write functions of an adopted table remain after the table is dropped.
+   * Checks that the outbox's append function exists. The query does not look for the table, because
+   * the writer calls only functions, and the functions can exist without the table. That happens
+   * with an adopted table, which is an application's own table that forwards its inserts to an
+   * outbox. The write functions of an adopted table remain after the table is dropped.
    */
   private static final String HAS_WRITE_FUNCTION =
       """
@@ -70,7 +73,9 @@ final class Installation {
   }
 
   private void noteUnreadable(DataAccessException cause) {
-    // An unreadable database normally causes only a warning here, because an application that runs no migrations may start before its database is available. It is an error if migrations would run in the schema that outbox.migrations.schema names.
+    // An unreadable database normally causes only a warning here, because an application that runs
+    // no migrations may start before its database is available. It is an error if migrations would
+    // run in the schema that outbox.migrations.schema names.
     isReadable = false;
     if (preferredSchema != null && properties.getMigrations().isEnabled()) {
       throw new IllegalStateException(
@@ -96,7 +101,10 @@ final class Installation {
 
   /**
    * Works like {@link #locate}, but locates the outbox or the inbox only if the database has
-   * exactly one installation of it. This method is for an R2DBC application, whose own connections may have a different search path from this class's JDBC connection. If there are several installations, this method chooses none. It does not fall back to the installation in the schema {@code outbox_connect}, because that installation may belong to another service.
+   * exactly one installation of it. This method is for an R2DBC application, whose own connections
+   * may have a different search path from this class's JDBC connection. If there are several
+   * installations, this method chooses none. It does not fall back to the installation in the
+   * schema {@code outbox_connect}, because that installation may belong to another service.
    */
   void locateUnlessSeveral() {
     if (homes(SchemaScripts.OUTBOX).size() == 1) {
@@ -108,7 +116,11 @@ final class Installation {
   }
 
   /**
-   * Whether the first installation is still incomplete. That is the case if the database has neither an outbox nor an inbox. It is also the case if the database has no inbox, but has an outbox of the latest schema version on the search path. A first installation commits the outbox before the inbox, so another instance of the application may be about to commit the inbox, or may have crashed between the two commits.
+   * Whether the first installation is still incomplete. That is the case if the database has
+   * neither an outbox nor an inbox. It is also the case if the database has no inbox, but has an
+   * outbox of the latest schema version on the search path. A first installation commits the outbox
+   * before the inbox, so another instance of the application may be about to commit the inbox, or
+   * may have crashed between the two commits.
    */
   boolean isFirstUnfinished() {
     Placement outbox = Placement.read(jdbc, SchemaScripts.OUTBOX);
@@ -172,7 +184,8 @@ final class Installation {
   /**
    * Returns the name of the outbox table in a schema, after validating the schema's name. Only
    * letters, digits, underscores and hyphens are allowed, because the inbox accepts no other schema
-   * names. The result is not quoted, because {@code outbox.table} accepts such a name without quotes.
+   * names. The result is not quoted, because {@code outbox.table} accepts such a name without
+   * quotes.
    */
   private static String tableIn(String schema) {
     if (!schema.matches("[\\w-]{1,63}")) {
@@ -183,7 +196,10 @@ final class Installation {
     return schema + ".outbox";
   }
 
-  /** Whether a relay has ever read the outbox, perhaps for another service. Returns true if the outbox's status cannot be read. */
+  /**
+   * Whether a relay has ever read the outbox, perhaps for another service. Returns true if the
+   * outbox's status cannot be read.
+   */
   boolean mayBeRelayed() {
     try {
       return PostgresAdmin.withOutbox(

@@ -28,7 +28,8 @@ import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
- * Finds the outbox and the inbox in the database, and applies their missing migrations. This happens once, when Spring creates this bean.
+ * Finds the outbox and the inbox in the database, and applies their missing migrations. This
+ * happens once, when Spring creates this bean.
  */
 public final class Migrations implements InitializingBean {
 
@@ -37,8 +38,8 @@ public final class Migrations implements InitializingBean {
       Pattern.compile("(?:\"?([^\"]+?)\"?\\.)?\"?outbox\"?");
 
   /**
-   * The oldest version of the outbox's schema with which the starter works without an upgrade. The starter uses nothing that a later
-   * version of the schema has added.
+   * The oldest version of the outbox's schema with which the starter works without an upgrade. The
+   * starter uses nothing that a later version of the schema has added.
    */
   private static final int OLDEST_COMPLETE_OUTBOX = 18;
 
@@ -63,7 +64,8 @@ public final class Migrations implements InitializingBean {
 
   /**
    * Whether the inbox's schema may have been derived from outbox.migrations.schema, because
-   * outbox.inbox.schema was not set. A derived schema is chosen by looking at the primary database only, so {@link #requireSamePlace} has to check it for each additional database.
+   * outbox.inbox.schema was not set. A derived schema is chosen by looking at the primary database
+   * only, so {@link #requireSamePlace} has to check it for each additional database.
    */
   private volatile boolean isInboxPlaced;
 
@@ -79,8 +81,8 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * Sets the topics that {@code outbox.kafka.topics} lists, which a connector has to accept. They are used only in the {@code outboxctl install}
-   * command that error messages suggest.
+   * Sets the topics that {@code outbox.kafka.topics} lists, which a connector has to accept. They
+   * are used only in the {@code outboxctl install} command that error messages suggest.
    */
   public Migrations withTopics(List<String> explicitTopics) {
     topics = List.copyOf(explicitTopics);
@@ -89,7 +91,9 @@ public final class Migrations implements InitializingBean {
 
   /**
    * Marks the migrations as not requested by the application, which is the case for an R2DBC
-   * application that does not set {@code outbox.migrations.schema}. This class then performs only a database's first installation of the outbox and the inbox, and never upgrades an existing installation. A failure is logged, and does not prevent the application from starting.
+   * application that does not set {@code outbox.migrations.schema}. This class then performs only a
+   * database's first installation of the outbox and the inbox, and never upgrades an existing
+   * installation. A failure is logged, and does not prevent the application from starting.
    */
   public Migrations unrequested() {
     isRequested = false;
@@ -122,7 +126,8 @@ public final class Migrations implements InitializingBean {
       Optional<FirstService> ofNewOutbox = installation.firstService().filter(own -> !own.check());
       if (properties.getMigrations().isEnabled()) {
         migrateOutbox(ofNewOutbox.map(FirstService::record).orElse(NO_FOLLOW_UP));
-        // Check again that the outbox belongs to this service, because another service may have created it since the first check.
+        // Check again that the outbox belongs to this service, because another service may have
+        // created it since the first check.
         ofNewOutbox.ifPresent(FirstService::check);
         migrateInbox(dataSource);
       }
@@ -158,7 +163,10 @@ public final class Migrations implements InitializingBean {
     return isOtherDatabase;
   }
 
-  /** Whether any migration was applied to an outbox in PostgreSQL during this start of the application. */
+  /**
+   * Whether any migration was applied to an outbox in PostgreSQL during this start of the
+   * application.
+   */
   public boolean hasChangedOutbox() {
     return hasChangedOutbox;
   }
@@ -218,7 +226,10 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * Checks a database other than the application's primary database. Throws if that database already has an inbox in a schema that differs from the inbox schema of the primary database. An application uses the same inbox schema in all its databases, so it would abandon the existing inbox, and would no longer recognize duplicates of the events in it.
+   * Checks a database other than the application's primary database. Throws if that database
+   * already has an inbox in a schema that differs from the inbox schema of the primary database. An
+   * application uses the same inbox schema in all its databases, so it would abandon the existing
+   * inbox, and would no longer recognize duplicates of the events in it.
    */
   // The comparison with == is intended. It skips the primary data source, which needs no check
   // because the inbox schema was chosen for that database.
@@ -243,7 +254,10 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * Logs a warning if an existing PostgreSQL publication would include the tables that the migrations create, and so would replicate them to its subscribers. If the publications cannot be read, this method logs no warning, because the migration that follows explains such a failure.
+   * Logs a warning if an existing PostgreSQL publication would include the tables that the
+   * migrations create, and so would replicate them to its subscribers. If the publications cannot
+   * be read, this method logs no warning, because the migration that follows explains such a
+   * failure.
    */
   private static void warnOfSubscribers(
       DataSource database, SchemaScripts scripts, @Nullable String schema) {
@@ -274,8 +288,9 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * Whether the installed version has everything that the starter uses. If it has, the caller only logs a failed upgrade of the schema, because moving to a newer version of the starter must not require a database
-   * administrator.
+   * Whether the installed version has everything that the starter uses. If it has, the caller only
+   * logs a failed upgrade of the schema, because moving to a newer version of the starter must not
+   * require a database administrator.
    */
   private static boolean worksWithoutUpgrade(
       DataSource database, SchemaScripts scripts, @Nullable String schema) {
@@ -340,7 +355,9 @@ public final class Migrations implements InitializingBean {
     String name = scripts.name().toLowerCase(Locale.ROOT);
     warnOfSubscribers(database, scripts, schema);
     try {
-      // The function followUp supplies further SQL to run after each migration. If there is no such SQL, call the overload without that parameter, because only that overload also supports databases other than PostgreSQL.
+      // The function followUp supplies further SQL to run after each migration. If there is no such
+      // SQL, call the overload without that parameter, because only that overload also supports
+      // databases other than PostgreSQL.
       SchemaMigrator.Result result =
           NO_FOLLOW_UP.equals(followUp)
               ? SchemaMigrator.migrate(database, scripts, schema)

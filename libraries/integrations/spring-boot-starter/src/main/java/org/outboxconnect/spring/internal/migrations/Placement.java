@@ -17,7 +17,10 @@ import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
- * Decides in which schema the application finds its outbox or inbox, if {@code outbox.table} or {@code outbox.inbox.schema} does not name the schema. The application must keep the outbox and the inbox that it already uses. A second outbox would have no relay, and a second inbox would not recognize duplicates of the events that were applied before.
+ * Decides in which schema the application finds its outbox or inbox, if {@code outbox.table} or
+ * {@code outbox.inbox.schema} does not name the schema. The application must keep the outbox and
+ * the inbox that it already uses. A second outbox would have no relay, and a second inbox would not
+ * recognize duplicates of the events that were applied before.
  *
  * @param versions the installed version of the outbox or the inbox, for each schema that has it
  * @param path the connection's search path
@@ -65,7 +68,9 @@ record Placement(SchemaPart part, Map<String, Integer> versions, List<String> pa
   }
 
   /**
-   * Throws if a new outbox or inbox would be created in the preferred schema, which {@code outbox.migrations.schema} names, although another schema already has one. This application may have used the existing installation before that property was set or changed.
+   * Throws if a new outbox or inbox would be created in the preferred schema, which {@code
+   * outbox.migrations.schema} names, although another schema already has one. This application may
+   * have used the existing installation before that property was set or changed.
    */
   void requireNoSecond(String preferred) {
     boolean wouldInstall = found().isEmpty() && !homes().contains(preferred);

@@ -26,8 +26,9 @@ import org.springframework.util.ClassUtils;
 
 /**
  * The JDBC address of a PostgreSQL database that the application reaches only with R2DBC. The
- * starter uses it for its own work, such as migrations and housekeeping. Its data source is never registered as
- * a {@code DataSource} bean, because Boot would then add a second transaction manager.
+ * starter uses it for its own work, such as migrations and housekeeping. Its data source is never
+ * registered as a {@code DataSource} bean, because Boot would then add a second transaction
+ * manager.
  */
 public record PrivateDatabase(String url, @Nullable String user, @Nullable String password) {
 
@@ -51,10 +52,12 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
   /**
    * Derives the address from the application's settings, if possible. It prefers the R2DBC settings
    * to any JDBC settings, because the R2DBC settings are certain to have the application's search
-   * path. It also prefers the login role of the R2DBC settings, so that this role owns the objects that the migrations create.
+   * path. It also prefers the login role of the R2DBC settings, so that this role owns the objects
+   * that the migrations create.
    */
   public static Optional<PrivateDatabase> of(ApplicationContext context) {
-    // Check for both classes. R2DBC can be present without OptionsCapableConnectionFactory, because Spring Boot 4 has that class only in its separate R2DBC module.
+    // Check for both classes. R2DBC can be present without OptionsCapableConnectionFactory, because
+    // Spring Boot 4 has that class only in its separate R2DBC module.
     boolean hasR2dbc =
         Stream.of(
                 "io.r2dbc.spi.ConnectionFactory",
@@ -71,7 +74,8 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
     Properties driver = new Properties();
     driver.setProperty("ApplicationName", "outbox-housekeeping");
     driver.setProperty("loginTimeout", "10");
-    // Disable named prepared statements. Behind a pooler such as PgBouncer in transaction mode, the names of prepared
+    // Disable named prepared statements. Behind a pooler such as PgBouncer in transaction mode, the
+    // names of prepared
     // statements collide between clients.
     driver.setProperty("prepareThreshold", "0");
     source.setConnectionProperties(driver);
@@ -136,13 +140,15 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
   }
 
   /**
-   * Translates R2DBC options into JDBC settings. This is a separate class, so that the outer class can be loaded when R2DBC is not on the class path.
+   * Translates R2DBC options into JDBC settings. This is a separate class, so that the outer class
+   * can be loaded when R2DBC is not on the class path.
    */
   record R2dbc(ConnectionFactoryOptions options) {
 
     /**
      * Derives the address from the application's connection factory. The result is empty if the
-     * factory does not expose its options, because the application's search path is then unknown, and the search path decides which outbox the application uses.
+     * factory does not expose its options, because the application's search path is then unknown,
+     * and the search path decides which outbox the application uses.
      */
     static Optional<PrivateDatabase> find(ApplicationContext context) {
       return Optional.ofNullable(context.getBeanProvider(ConnectionFactory.class).getIfUnique())
@@ -198,7 +204,10 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
     }
 
     /**
-     * Whether R2DBC's socket and TLS settings can be translated for the JDBC driver. A Unix socket, a client certificate and an SSL tunnel are not translated. A root certificate is translated only if it is a file, because the JDBC driver, unlike R2DBC, does not look for it on the class path.
+     * Whether R2DBC's socket and TLS settings can be translated for the JDBC driver. A Unix socket,
+     * a client certificate and an SSL tunnel are not translated. A root certificate is translated
+     * only if it is a file, because the JDBC driver, unlike R2DBC, does not look for it on the
+     * class path.
      */
     private boolean hasPlainTransport() {
       return Stream.of("socket", "sslCert", "sslKey").allMatch(name -> text(name).isEmpty())

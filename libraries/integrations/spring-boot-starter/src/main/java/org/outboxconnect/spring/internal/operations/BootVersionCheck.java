@@ -5,7 +5,10 @@ import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.AutoConfigurationImportEvent;
 import org.springframework.boot.autoconfigure.AutoConfigurationImportListener;
 
-/** Fails the application's start if Spring Boot is older than 3.3. The check runs before any bean is created, so no migration has changed the database yet. */
+/**
+ * Fails the application's start if Spring Boot is older than 3.3. The check runs before any bean is
+ * created, so no migration has changed the database yet.
+ */
 public final class BootVersionCheck implements AutoConfigurationImportListener {
 
   /** Spring instantiates this class. */

@@ -85,7 +85,9 @@ final class HealthCheck {
       return PostgresAdmin.withOutbox(
           dataSource, properties.quotedTable(), TIMEOUT, outbox -> describe(outbox, details));
     } catch (SQLException | StoreAdminException e) {
-      // Do not report DOWN just because the outbox's status cannot be read. One cause is a role that only writes events, and is not allowed to read the status. Another cause is a database outage, which Spring Boot's own health indicator "db" already reports.
+      // Do not report DOWN just because the outbox's status cannot be read. One cause is a role
+      // that only writes events, and is not allowed to read the status. Another cause is a database
+      // outage, which Spring Boot's own health indicator "db" already reports.
       if (!(e instanceof StoreAdminException store
           && store.kind() == StoreAdminException.Kind.INPUT)) {
         details.put("problem", "outbox_status is unreadable");
@@ -121,8 +123,9 @@ final class HealthCheck {
   }
 
   /**
-   * Returns the outbox's problems. Each key is the name of the {@code outboxctl doctor} rule that reports the problem. The result omits the finding that the outbox needs a repair, because the health detail {@code problem} already
-   * reports that.
+   * Returns the outbox's problems. Each key is the name of the {@code outboxctl doctor} rule that
+   * reports the problem. The result omits the finding that the outbox needs a repair, because the
+   * health detail {@code problem} already reports that.
    */
   private static Map<String, String> findings(String table, OutboxAdmin.Status status) {
     Map<String, String> findings = new LinkedHashMap<>();

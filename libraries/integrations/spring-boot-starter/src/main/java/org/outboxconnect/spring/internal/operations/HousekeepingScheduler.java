@@ -21,8 +21,13 @@ import org.outboxconnect.sql.SqlMigrator;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Schedules the housekeeping jobs, so that in each interval only one instance of the application runs each job. An instance runs one job at a time, and uses one connection. All instances wake at the same moments, which are the multiples of the interval since the epoch, and try to take each due job's advisory lock. The instance that gets the lock holds it for two seconds, so that the other instances fail to get it. That instance then releases the lock and runs the job. If the instances' clocks differ by more than two seconds, or if a long job
- * has delayed an instance, a job can run twice, which is harmless.
+ * Schedules the housekeeping jobs, so that in each interval only one instance of the application
+ * runs each job. An instance runs one job at a time, and uses one connection. All instances wake at
+ * the same moments, which are the multiples of the interval since the epoch, and try to take each
+ * due job's advisory lock. The instance that gets the lock holds it for two seconds, so that the
+ * other instances fail to get it. That instance then releases the lock and runs the job. If the
+ * instances' clocks differ by more than two seconds, or if a long job has delayed an instance, a
+ * job can run twice, which is harmless.
  */
 final class HousekeepingScheduler implements SmartLifecycle {
 
@@ -113,7 +118,9 @@ final class HousekeepingScheduler implements SmartLifecycle {
   }
 
   /**
-   * Tries to take the advisory lock of each due job, holds the locks for {@code holdMillis}, and releases them. Returns the jobs whose lock this instance got. The locks are transaction-level locks, so that they also work through PgBouncer.
+   * Tries to take the advisory lock of each due job, holds the locks for {@code holdMillis}, and
+   * releases them. Returns the jobs whose lock this instance got. The locks are transaction-level
+   * locks, so that they also work through PgBouncer.
    */
   private static List<Job> lock(Connection connection, List<Job> due, long holdMillis)
       throws SQLException, InterruptedException {

@@ -46,7 +46,9 @@ public final class OperationsAutoConfiguration {
   private static final Duration MARK_INTERVAL = Duration.ofMinutes(1);
 
   /**
-   * Creates the bean that applies the outbox and inbox migrations, after the application's Flyway has run. In the opposite order, Flyway would find a schema with tables but without a Flyway history, and would refuse it.
+   * Creates the bean that applies the outbox and inbox migrations, after the application's Flyway
+   * has run. In the opposite order, Flyway would find a schema with tables but without a Flyway
+   * history, and would refuse it.
    */
   @Bean
   @Lazy(false)
@@ -65,7 +67,10 @@ public final class OperationsAutoConfiguration {
   }
 
   /**
-   * Creates the bean that logs a reminder after the outbox was migrated. The reminder says that a DBA has to run the scripts in {@code schema/admin}, which set up the roles, the publication and the slot. It is never logged if the application runs the embedded relay, which needs no DBA and checks its own privileges.
+   * Creates the bean that logs a reminder after the outbox was migrated. The reminder says that a
+   * DBA has to run the scripts in {@code schema/admin}, which set up the roles, the publication and
+   * the slot. It is never logged if the application runs the embedded relay, which needs no DBA and
+   * checks its own privileges.
    */
   @Bean
   @Lazy(false)
@@ -78,7 +83,9 @@ public final class OperationsAutoConfiguration {
   }
 
   /**
-   * Verifies at startup that {@link StatementHook} works. That hook runs an action before each SQL statement. The starter needs the hook only on a database other than PostgreSQL, or with a routing data source. In all other cases, the check is skipped.
+   * Verifies at startup that {@link StatementHook} works. That hook runs an action before each SQL
+   * statement. The starter needs the hook only on a database other than PostgreSQL, or with a
+   * routing data source. In all other cases, the check is skipped.
    */
   @Bean
   @Lazy(false)

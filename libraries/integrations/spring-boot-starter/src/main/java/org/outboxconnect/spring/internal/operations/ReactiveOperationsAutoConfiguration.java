@@ -24,7 +24,9 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
 
-/** Configures migrations and housekeeping for an application that uses R2DBC and has no DataSource. */
+/**
+ * Configures migrations and housekeeping for an application that uses R2DBC and has no DataSource.
+ */
 @AutoConfiguration(
     afterName = {
       "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
@@ -39,7 +41,9 @@ import org.springframework.util.StringUtils;
 public final class ReactiveOperationsAutoConfiguration {
 
   /**
-   * Creates the bean that applies the outbox and inbox migrations, after the application's Flyway has run. In the opposite order, Flyway would find a schema with tables but without a Flyway history, and would refuse it.
+   * Creates the bean that applies the outbox and inbox migrations, after the application's Flyway
+   * has run. In the opposite order, Flyway would find a schema with tables but without a Flyway
+   * history, and would refuse it.
    */
   @Bean
   @Lazy(false)
@@ -56,7 +60,9 @@ public final class ReactiveOperationsAutoConfiguration {
             properties,
             true,
             RelayProperties.isEmbedded(context.getEnvironment()));
-    // Unless outbox.migrations.schema is set, the migrations only create a missing installation, and never upgrade an existing one. Their failure also does not prevent the application from starting. This keeps compatibility with earlier releases,
+    // Unless outbox.migrations.schema is set, the migrations only create a missing installation,
+    // and never upgrade an existing one. Their failure also does not prevent the application from
+    // starting. This keeps compatibility with earlier releases,
     // which started an R2DBC application without accessing its database.
     return properties.getMigrations().getSchema() == null ? migrations.unrequested() : migrations;
   }
@@ -93,7 +99,10 @@ public final class ReactiveOperationsAutoConfiguration {
   }
 
   /**
-   * Whether housekeeping deletes old events from the outbox. An R2DBC application has to request this by setting {@code outbox.housekeeping.retention}. It is not the default, because starters up to 0.6.0 delete no events of an R2DBC application. Such an application may rely on its old events, in order to publish them again.
+   * Whether housekeeping deletes old events from the outbox. An R2DBC application has to request
+   * this by setting {@code outbox.housekeeping.retention}. It is not the default, because starters
+   * up to 0.6.0 delete no events of an R2DBC application. Such an application may rely on its old
+   * events, in order to publish them again.
    */
   private static boolean cleansOutbox(OutboxProperties properties, Environment environment) {
     if (!properties.getMigrations().isOutbox()) {

@@ -13,7 +13,10 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /**
- * Warns once that a DBA has to run the files in {@code schema/admin}, because the outbox was migrated. Those files set up the roles, the publication and the slot. The warning is logged only when there is a sign that the outbox is used, such as a bean that depends on a writer, or a committed event. A service that only consumes events gets no warning.
+ * Warns once that a DBA has to run the files in {@code schema/admin}, because the outbox was
+ * migrated. Those files set up the roles, the publication and the slot. The warning is logged only
+ * when there is a sign that the outbox is used, such as a bean that depends on a writer, or a
+ * committed event. A service that only consumes events gets no warning.
  */
 public final class RelayReminder implements SmartInitializingSingleton {
 
@@ -37,7 +40,10 @@ public final class RelayReminder implements SmartInitializingSingleton {
   }
 
   /**
-   * Notes that the outbox is used, and logs the warning if it is needed and has not been logged yet. Call this method for each committed event. The check at startup is not enough, because it cannot detect an application that publishes only from lazy beans or through Spring's application events.
+   * Notes that the outbox is used, and logs the warning if it is needed and has not been logged
+   * yet. Call this method for each committed event. The check at startup is not enough, because it
+   * cannot detect an application that publishes only from lazy beans or through Spring's
+   * application events.
    */
   public void noteUse() {
     if (isDue.get() && isDue.getAndSet(false)) {

@@ -16,7 +16,11 @@ import org.springframework.util.MethodInvoker;
 import org.springframework.util.ObjectUtils;
 
 /**
- * Reads the settings of Spring Cloud Stream's Kafka binders. The embedded relay connects to Kafka with the settings of the application's producers, and normally takes them from a producer factory. A binder, however, creates its producer factory only at its first send. The relay cannot wait for that send, because the outbox may still have records from the application's previous run.
+ * Reads the settings of Spring Cloud Stream's Kafka binders. The embedded relay connects to Kafka
+ * with the settings of the application's producers, and normally takes them from a producer
+ * factory. A binder, however, creates its producer factory only at its first send. The relay cannot
+ * wait for that send, because the outbox may still have records from the application's previous
+ * run.
  */
 final class Binders {
 
@@ -44,7 +48,8 @@ final class Binders {
   }
 
   /**
-   * Creates the named binder and reads its producer settings. Creating the binder has the side effect of applying the binder's own environment properties and its JAAS settings.
+   * Creates the named binder and reads its producer settings. Creating the binder has the side
+   * effect of applying the binder's own environment properties and its JAAS settings.
    */
   private static Connection read(ApplicationContext context, Object name)
       throws ReflectiveOperationException {
@@ -65,7 +70,9 @@ final class Binders {
   }
 
   /**
-   * Raises {@code max.request.size} to the largest value that any binding configures. The limit has to be known before the relay starts. At a binding's first send, the running relay can still switch to that binding's security settings, but it cannot change its size limit.
+   * Raises {@code max.request.size} to the largest value that any binding configures. The limit has
+   * to be known before the relay starts. At a binding's first send, the running relay can still
+   * switch to that binding's security settings, but it cannot change its size limit.
    */
   private static void addSizesOfBindings(ApplicationContext context, Map<String, Object> settings) {
     Binder.get(context.getEnvironment())

@@ -41,7 +41,9 @@ record Connection(String name, Map<String, Object> settings) {
   }
 
   /**
-   * Returns the TLS and SASL settings. {@link ReplacedProducer} compares them to choose the settings with which the relay connects. Of two producers that use the same brokers, the producer with more of these settings is more likely to have all that the brokers require.
+   * Returns the TLS and SASL settings. {@link ReplacedProducer} compares them to choose the
+   * settings with which the relay connects. Of two producers that use the same brokers, the
+   * producer with more of these settings is more likely to have all that the brokers require.
    */
   Map<String, String> security() {
     Map<String, String> security = new HashMap<>();
@@ -51,7 +53,8 @@ record Connection(String name, Map<String, Object> settings) {
             security.put(key, value.toString());
           }
         });
-    // Blank out the class name of the SSL engine factory, so that it does not affect comparisons. Spring Boot and the starter use different factory classes for the same SSL bundle.
+    // Blank out the class name of the SSL engine factory, so that it does not affect comparisons.
+    // Spring Boot and the starter use different factory classes for the same SSL bundle.
     security.replace("ssl.engine.factory.class", "");
     security.remove("security.protocol", "PLAINTEXT");
     return security;

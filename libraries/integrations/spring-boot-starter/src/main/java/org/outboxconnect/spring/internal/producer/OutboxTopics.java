@@ -17,8 +17,8 @@ import org.springframework.context.ApplicationContext;
 /**
  * Decides which topics are <i>captured</i>, which means that sends to them go through the outbox.
  * Those are the topics that match {@code outbox.kafka.topics}. This class looks up beans only when
- * it needs them, because the bean post-processor {@link ProducerHooks} creates this object before the ordinary beans exist.
- * Thread-safe.
+ * it needs them, because the bean post-processor {@link ProducerHooks} creates this object before
+ * the ordinary beans exist. Thread-safe.
  */
 final class OutboxTopics {
   private final ApplicationContext context;
@@ -44,7 +44,8 @@ final class OutboxTopics {
 
   /**
    * Returns a producer factory's settings together with the settings that are specific to {@code
-   * OutboxProducer}. {@code OutboxProducer} is the Kafka producer that writes to the outbox. If the factory already has a value for one of those settings, that value is kept.
+   * OutboxProducer}. {@code OutboxProducer} is the Kafka producer that writes to the outbox. If the
+   * factory already has a value for one of those settings, that value is kept.
    */
   Map<String, Object> complete(Map<String, Object> settings) {
     Map<String, Object> all = new HashMap<>(producerSettings);
@@ -61,7 +62,9 @@ final class OutboxTopics {
   }
 
   /**
-   * Ensures that a topic to which Spring Kafka sends a listener's retries is not captured, even if it matches a pattern in {@code outbox.kafka.topics}. Throws if that property lists the topic by its exact name, because an event could then be applied twice.
+   * Ensures that a topic to which Spring Kafka sends a listener's retries is not captured, even if
+   * it matches a pattern in {@code outbox.kafka.topics}. Throws if that property lists the topic by
+   * its exact name, because an event could then be applied twice.
    */
   void excludeRetryTopic(String topic) {
     retryTopics.add(topic);
@@ -74,7 +77,8 @@ final class OutboxTopics {
   }
 
   /**
-   * Returns the {@link CurrentTransaction} bean. The bean is cached for sends during shutdown, because an application context that is closing does not create beans.
+   * Returns the {@link CurrentTransaction} bean. The bean is cached for sends during shutdown,
+   * because an application context that is closing does not create beans.
    */
   CurrentTransaction transaction() {
     CurrentTransaction known = transaction;

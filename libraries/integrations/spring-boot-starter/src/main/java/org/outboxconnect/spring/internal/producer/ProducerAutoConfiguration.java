@@ -34,7 +34,9 @@ public final class ProducerAutoConfiguration {
 
   /**
    * Passes the producer factories of Spring Cloud Stream's bindings to {@link ProducerHooks}, so
-   * that they send the listed topics through the outbox. A binder with its own environment runs in a separate application context. The file {@code META-INF/shared.beans} lists the customizer's type, which makes Spring Cloud Stream share the customizer bean with that context.
+   * that they send the listed topics through the outbox. A binder with its own environment runs in
+   * a separate application context. The file {@code META-INF/shared.beans} lists the customizer's
+   * type, which makes Spring Cloud Stream share the customizer bean with that context.
    */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(

@@ -16,7 +16,11 @@ import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 import org.springframework.kafka.core.ProducerFactory;
 
-/** Checks at startup that the application's Kafka producers can send the topics in {@code outbox.kafka.topics} through the outbox. The checks run in the first lifecycle phase, when the Kafka listeners are already registered but have not started. */
+/**
+ * Checks at startup that the application's Kafka producers can send the topics in {@code
+ * outbox.kafka.topics} through the outbox. The checks run in the first lifecycle phase, when the
+ * Kafka listeners are already registered but have not started.
+ */
 record ProducerChecks(ProducerHooks hooks, ConfigurableApplicationContext context)
     implements SmartLifecycle {
   private static final Log LOG = LogFactory.getLog(ProducerChecks.class);
@@ -74,7 +78,9 @@ record ProducerChecks(ProducerHooks hooks, ConfigurableApplicationContext contex
   }
 
   /**
-   * Fails if no producer factory can send through the outbox. If at least one factory can, this method only warns about the others, because it cannot know which factory sends the topics in {@code outbox.kafka.topics}.
+   * Fails if no producer factory can send through the outbox. If at least one factory can, this
+   * method only warns about the others, because it cannot know which factory sends the topics in
+   * {@code outbox.kafka.topics}.
    */
   private void requireUsableFactory(List<Connection> binders) {
     List<Connection> factories = new ArrayList<>(hooks.connections());
@@ -95,7 +101,10 @@ record ProducerChecks(ProducerHooks hooks, ConfigurableApplicationContext contex
             LOG.warn("One producer factory will fail any send to outbox.kafka.topics. " + refusal));
   }
 
-  /** Returns the reason why the relay cannot publish records in place of this producer, such as a setting that the relay does not support. The result is empty if there is no such reason. */
+  /**
+   * Returns the reason why the relay cannot publish records in place of this producer, such as a
+   * setting that the relay does not support. The result is empty if there is no such reason.
+   */
   static Optional<String> refusal(Connection producer, Consumer<Connection> furtherCheck) {
     try {
       ProducerPlugins.requireSupported(producer.settings());

@@ -38,7 +38,8 @@ public final class ProducerHooks implements BeanPostProcessor {
   private final Map<ProducerFactory<?, ?>, String> names = new WeakHashMap<>();
 
   /**
-   * The factories that the application appears to use. A factory counts as used if one of the application's beans has a field with a {@code KafkaTemplate} that sends through that factory.
+   * The factories that the application appears to use. A factory counts as used if one of the
+   * application's beans has a field with a {@code KafkaTemplate} that sends through that factory.
    */
   private final Set<ProducerFactory<?, ?>> used = Collections.newSetFromMap(new WeakHashMap<>());
 
@@ -60,7 +61,9 @@ public final class ProducerHooks implements BeanPostProcessor {
   }
 
   /**
-   * Hooks a bean's producer factories before the bean's {@code @PostConstruct} method runs, because that method may already send records. The bean's fields are searched too, because a bean can create a {@code KafkaTemplate} of its own.
+   * Hooks a bean's producer factories before the bean's {@code @PostConstruct} method runs, because
+   * that method may already send records. The bean's fields are searched too, because a bean can
+   * create a {@code KafkaTemplate} of its own.
    */
   @Override
   public Object postProcessBeforeInitialization(Object bean, String name) {
@@ -126,7 +129,9 @@ public final class ProducerHooks implements BeanPostProcessor {
 
   /**
    * Adds a {@link Routing} to a factory as its first post-processor. The application's
-   * post-processors then wrap the routing, and so also see the sends that go to the outbox. A factory that is a scoped proxy is skipped. Its scope creates each real factory as a bean, and that bean is hooked when it is created.
+   * post-processors then wrap the routing, and so also see the sends that go to the outbox. A
+   * factory that is a scoped proxy is skipped. Its scope creates each real factory as a bean, and
+   * that bean is hooked when it is created.
    */
   synchronized <K, V> void hook(ProducerFactory<K, V> factory, String name) {
     if (factory instanceof ScopedObject
@@ -160,7 +165,9 @@ public final class ProducerHooks implements BeanPostProcessor {
         .forEach(type -> context.getBeansOfType(type).forEach((name, bean) -> hookAll(bean, name)));
   }
 
-  /** Returns the Kafka connection settings of all known factories, sorted by the factories' names. */
+  /**
+   * Returns the Kafka connection settings of all known factories, sorted by the factories' names.
+   */
   synchronized List<Connection> connections() {
     return names.keySet().stream()
         .map(this::connectionOf)
@@ -177,7 +184,8 @@ public final class ProducerHooks implements BeanPostProcessor {
   }
 
   /**
-   * Returns a factory's producer settings, including the settings that a subclass of the factory adds when it creates a producer, such as credentials.
+   * Returns a factory's producer settings, including the settings that a subclass of the factory
+   * adds when it creates a producer, such as credentials.
    */
   private static Map<String, Object> settingsOf(ProducerFactory<?, ?> factory) {
     Map<String, Object> settings = new HashMap<>(factory.getConfigurationProperties());
@@ -195,7 +203,10 @@ public final class ProducerHooks implements BeanPostProcessor {
   }
 
   /**
-   * Whether a factory appears to be unused. That is the case if it has no brokers. It is also the case if it has only Spring Boot's default broker address, and no bean of the application has a template for it. Such a factory can exist because Boot creates one even if the application configures its brokers elsewhere.
+   * Whether a factory appears to be unused. That is the case if it has no brokers. It is also the
+   * case if it has only Spring Boot's default broker address, and no bean of the application has a
+   * template for it. Such a factory can exist because Boot creates one even if the application
+   * configures its brokers elsewhere.
    */
   synchronized boolean isIdle(Connection producer) {
     return replaced.isPlaceholder(producer)
@@ -215,9 +226,9 @@ public final class ProducerHooks implements BeanPostProcessor {
   }
 
   /**
-   * Updates the relay's Kafka settings from a producer that is about to send to a topic in {@code outbox.kafka.topics}. Throws
-   * {@link InvalidInputException} if the relay cannot send the records as this producer would,
-   * because the producer has unsupported settings or uses another cluster.
+   * Updates the relay's Kafka settings from a producer that is about to send to a topic in {@code
+   * outbox.kafka.topics}. Throws {@link InvalidInputException} if the relay cannot send the records
+   * as this producer would, because the producer has unsupported settings or uses another cluster.
    */
   void admit(ProducerFactory<?, ?> factory, Map<String, Object> settings) {
     ProducerPlugins.requireSupported(settings);

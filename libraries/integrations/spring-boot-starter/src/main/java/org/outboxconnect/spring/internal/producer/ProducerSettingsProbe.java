@@ -13,7 +13,11 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.core.ProducerFactory;
 
 /**
- * Captures the settings of the producer that this thread has just created. This class intercepts no records. It is registered as an interceptor only because a new producer passes its settings to each of its interceptors. Reading the settings from the producer factory would not be enough. A {@code KafkaTemplate} that overrides settings uses a copy of the factory, and the copy's post-processors still refer to the original factory.
+ * Captures the settings of the producer that this thread has just created. This class intercepts no
+ * records. It is registered as an interceptor only because a new producer passes its settings to
+ * each of its interceptors. Reading the settings from the producer factory would not be enough. A
+ * {@code KafkaTemplate} that overrides settings uses a copy of the factory, and the copy's
+ * post-processors still refer to the original factory.
  */
 public final class ProducerSettingsProbe implements ProducerInterceptor<Object, Object> {
   private static final String KEY = ProducerConfig.INTERCEPTOR_CLASSES_CONFIG;
@@ -39,7 +43,9 @@ public final class ProducerSettingsProbe implements ProducerInterceptor<Object, 
   }
 
   /**
-   * Returns and clears the settings of the producer that this thread has just created. This class is removed from their list of interceptors. Returns null if that producer was created without this interceptor.
+   * Returns and clears the settings of the producer that this thread has just created. This class
+   * is removed from their list of interceptors. Returns null if that producer was created without
+   * this interceptor.
    */
   static @Nullable Map<String, Object> take() {
     Map<String, Object> settings = LAST.get();

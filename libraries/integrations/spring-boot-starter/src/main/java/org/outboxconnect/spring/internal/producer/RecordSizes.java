@@ -8,7 +8,8 @@ import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the relay's size limit and compression codec, so that a single relay can publish the records that any of the application's Kafka producers has written to the outbox. Thread-safe.
+ * Chooses the relay's size limit and compression codec, so that a single relay can publish the
+ * records that any of the application's Kafka producers has written to the outbox. Thread-safe.
  */
 final class RecordSizes {
   private static final Log LOG = LogFactory.getLog(RecordSizes.class);
@@ -17,7 +18,9 @@ final class RecordSizes {
   private int maxBytes = Connection.DEFAULT_SIZE;
 
   /**
-   * Of the producers that use compression, the one with the largest {@code max.request.size}. The relay uses this producer's codec, because this producer's records may stay below a topic's size limit only when they are compressed with that codec.
+   * Of the producers that use compression, the one with the largest {@code max.request.size}. The
+   * relay uses this producer's codec, because this producer's records may stay below a topic's size
+   * limit only when they are compressed with that codec.
    */
   private @Nullable Connection compressing;
 

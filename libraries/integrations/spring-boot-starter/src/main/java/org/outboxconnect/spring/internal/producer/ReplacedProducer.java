@@ -18,8 +18,12 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Decides which of the application's Kafka producers supplies the brokers and the security settings with which the relay connects. In this class, a producer's security settings are called its <i>login</i>. The <i>listed topics</i> are the topics in {@code outbox.kafka.topics}. The producers write the records for those topics to the outbox, and the relay publishes them in the producers' place. If the producers use several clusters, {@code
- * spring.kafka.bootstrap-servers} names the cluster that the outbox's events go to. Thread-safe.
+ * Decides which of the application's Kafka producers supplies the brokers and the security settings
+ * with which the relay connects. In this class, a producer's security settings are called its
+ * <i>login</i>. The <i>listed topics</i> are the topics in {@code outbox.kafka.topics}. The
+ * producers write the records for those topics to the outbox, and the relay publishes them in the
+ * producers' place. If the producers use several clusters, {@code spring.kafka.bootstrap-servers}
+ * names the cluster that the outbox's events go to. Thread-safe.
  */
 final class ReplacedProducer implements RelayConnection {
   private static final Log LOG = LogFactory.getLog(ReplacedProducer.class);
@@ -31,7 +35,10 @@ final class ReplacedProducer implements RelayConnection {
   private volatile @Nullable Connection chosen;
   private final RecordSizes sizes = new RecordSizes();
 
-  /** The most recent security settings of each producer, by the producer's name. The map has only the producers that were known at startup. */
+  /**
+   * The most recent security settings of each producer, by the producer's name. The map has only
+   * the producers that were known at startup.
+   */
   private final Map<String, Map<String, String>> logins = new HashMap<>();
 
   /** Whether a producer with the chosen security settings has sent a listed topic. */
@@ -60,7 +67,9 @@ final class ReplacedProducer implements RelayConnection {
   }
 
   /**
-   * Chooses the producer whose connection settings the relay uses. Throws {@link InvalidInputException} if the settings do not show to which Kafka cluster the outbox's events should go.
+   * Chooses the producer whose connection settings the relay uses. Throws {@link
+   * InvalidInputException} if the settings do not show to which Kafka cluster the outbox's events
+   * should go.
    */
   void choose(List<Connection> producers) {
     Connection configured = properties.obtain();
@@ -80,7 +89,9 @@ final class ReplacedProducer implements RelayConnection {
       candidates.removeIf(other -> !isOnCluster(other));
       candidates.forEach(each -> logins.put(each.name(), each.security()));
       candidates.forEach(this::offer);
-      // If the chosen producer has no login, use the login from the spring.kafka properties. A producer that sends only listed topics can work without a login, because its records go to the outbox instead of Kafka.
+      // If the chosen producer has no login, use the login from the spring.kafka properties. A
+      // producer that sends only listed topics can work without a login, because its records go to
+      // the outbox instead of Kafka.
       Connection best = chosen;
       if (best != null && best.sharesBrokerWith(configured) && !configured.security().isEmpty()) {
         chosen = best.security().isEmpty() ? configured : best;
@@ -104,7 +115,9 @@ final class ReplacedProducer implements RelayConnection {
   }
 
   /**
-   * Whether a producer uses the same Kafka cluster as the chosen producer. Returns true if no producer has been chosen yet. The two producers need not list a common broker. It is enough that each of them lists one of the brokers in the {@code spring.kafka} properties.
+   * Whether a producer uses the same Kafka cluster as the chosen producer. Returns true if no
+   * producer has been chosen yet. The two producers need not list a common broker. It is enough
+   * that each of them lists one of the brokers in the {@code spring.kafka} properties.
    */
   private boolean isOnCluster(Connection producer) {
     Connection current = chosen;
@@ -123,7 +136,9 @@ final class ReplacedProducer implements RelayConnection {
   }
 
   /**
-   * Updates the relay's connection from a producer that sends a listed topic. This is needed because the settings of the producer's factory, such as its credentials, may have been refreshed or updated since startup.
+   * Updates the relay's connection from a producer that sends a listed topic. This is needed
+   * because the settings of the producer's factory, such as its credentials, may have been
+   * refreshed or updated since startup.
    */
   synchronized void follow(Connection producer, Connection factory) {
     Connection current = chosen;

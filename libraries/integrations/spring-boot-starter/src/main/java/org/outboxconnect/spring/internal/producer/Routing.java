@@ -19,9 +19,10 @@ import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.kafka.core.ProducerPostProcessor;
 
 /**
- * Makes the producers of a Spring Kafka {@link ProducerFactory} write a record to the outbox if its topic is listed in {@code outbox.kafka.topics}. Records for all other topics go directly to Kafka. This class wraps
- * each producer in a dynamic proxy, because the {@code Producer} interface differs between Kafka 3
- * and 4.
+ * Makes the producers of a Spring Kafka {@link ProducerFactory} write a record to the outbox if its
+ * topic is listed in {@code outbox.kafka.topics}. Records for all other topics go directly to
+ * Kafka. This class wraps each producer in a dynamic proxy, because the {@code Producer} interface
+ * differs between Kafka 3 and 4.
  */
 record Routing<K, V>(ProducerFactory<K, V> factory, ProducerHooks hooks)
     implements ProducerPostProcessor<K, V> {
@@ -71,7 +72,10 @@ record Routing<K, V>(ProducerFactory<K, V> factory, ProducerHooks hooks)
     }
 
     /**
-     * Returns the producer that writes to the outbox. That producer is created only on first use, because its creation fails if the application's producer has settings that the outbox does not support. Such settings must not cause an error as long as the application's producer sends to no listed topic.
+     * Returns the producer that writes to the outbox. That producer is created only on first use,
+     * because its creation fails if the application's producer has settings that the outbox does
+     * not support. Such settings must not cause an error as long as the application's producer
+     * sends to no listed topic.
      */
     private synchronized Producer<K, V> outbox() throws SQLException {
       try {
@@ -103,7 +107,10 @@ record Routing<K, V>(ProducerFactory<K, V> factory, ProducerHooks hooks)
   }
 
   /**
-   * Returns the factory's serializer after checking that its class equals {@code used}, the serializer class in the actual producer's settings. The two can differ if a {@code KafkaTemplate} has copied the factory with other settings. Kafka puts the class into the producer's settings even if the serializer was passed as an object.
+   * Returns the factory's serializer after checking that its class equals {@code used}, the
+   * serializer class in the actual producer's settings. The two can differ if a {@code
+   * KafkaTemplate} has copied the factory with other settings. Kafka puts the class into the
+   * producer's settings even if the serializer was passed as an object.
    */
   private static <T> @Nullable Serializer<T> verified(
       @Nullable Serializer<T> serializer, @Nullable Object used) {

@@ -12,9 +12,11 @@ import org.outboxconnect.client.PayloadStoreException;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * Appends events, and keeps their aggregate locks from blocking a thread that has a suspended transaction. With {@code outbox.lock-aggregates}, the writer locks each event's aggregate until the transaction ends. Spring suspends a transaction while the same thread runs an inner transaction, as
- * with {@code REQUIRES_NEW}. PostgreSQL does not know that the suspended transaction waits for the
- * inner transaction, so it detects no deadlock that involves both.
+ * Appends events, and keeps their aggregate locks from blocking a thread that has a suspended
+ * transaction. With {@code outbox.lock-aggregates}, the writer locks each event's aggregate until
+ * the transaction ends. Spring suspends a transaction while the same thread runs an inner
+ * transaction, as with {@code REQUIRES_NEW}. PostgreSQL does not know that the suspended
+ * transaction waits for the inner transaction, so it detects no deadlock that involves both.
  */
 final class AggregateLocks {
   private static final String LOCK_NOT_AVAILABLE = "55P03";
@@ -34,7 +36,9 @@ final class AggregateLocks {
   private AggregateLocks() {}
 
   /**
-   * Appends a batch of events in the transaction {@code own}. This method does not lock an aggregate that a suspended transaction of this thread has locked. That lock already excludes all other writers, and this transaction would wait for it in vain.
+   * Appends a batch of events in the transaction {@code own}. This method does not lock an
+   * aggregate that a suspended transaction of this thread has locked. That lock already excludes
+   * all other writers, and this transaction would wait for it in vain.
    */
   static void append(
       OutboxWriter writer, Connection connection, List<OutboxEvent> batch, Tracked own)

@@ -56,7 +56,10 @@ public final class EventForwarder implements ApplicationListener<ApplicationEven
   }
 
   /**
-   * Whether this event was consumed from Kafka, and an inbox listener is applying it on this thread. Such a listener may pass the event on to other beans through {@code ApplicationEventPublisher}. If the event were then written to the outbox again, it would be consumed again, in an endless loop.
+   * Whether this event was consumed from Kafka, and an inbox listener is applying it on this
+   * thread. Such a listener may pass the event on to other beans through {@code
+   * ApplicationEventPublisher}. If the event were then written to the outbox again, it would be
+   * consumed again, in an endless loop.
    */
   private boolean isBeingApplied(Object event, EventClass type) {
     return CurrentMessages.get().stream().anyMatch(message -> carries(message, event, type));
@@ -78,7 +81,10 @@ public final class EventForwarder implements ApplicationListener<ApplicationEven
     }
   }
 
-  /** Returns false, so that Spring calls this listener on the thread that publishes the event. Another thread could not write the event in the publisher's transaction. */
+  /**
+   * Returns false, so that Spring calls this listener on the thread that publishes the event.
+   * Another thread could not write the event in the publisher's transaction.
+   */
   @Override
   public boolean supportsAsyncExecution() {
     return false;

@@ -22,7 +22,9 @@ public final class Events {
   private final Supplier<List<EventHeaders>> headers;
 
   /**
-   * Creates the converter. It looks up the application's {@code EventHeaders} beans only on first use. Those beans may depend on the {@code Outbox} bean, which cannot be created without this converter.
+   * Creates the converter. It looks up the application's {@code EventHeaders} beans only on first
+   * use. Those beans may depend on the {@code Outbox} bean, which cannot be created without this
+   * converter.
    */
   public Events(OutboxWriter writer, BeanFactory beans) {
     this.writer = writer;
@@ -63,7 +65,9 @@ public final class Events {
                         "Cannot publish %s: it is not an event. [Hint: annotate the class with @AggregateEvent; for a collection, call publishAll]"
                             .formatted(event.getClass().getName())));
     OutboxEvent built = type.toEvent(event, writer.event(), beans);
-    // Refuse an empty JSON object, which usually means that the JSON mapper cannot see the class's fields. A Java record is exempt. The mapper always sees a record's components, so an empty object must be intended.
+    // Refuse an empty JSON object, which usually means that the JSON mapper cannot see the class's
+    // fields. A Java record is exempt. The mapper always sees a record's components, so an empty
+    // object must be intended.
     if (built.payloadJson().equals("{}") && !(event instanceof Record)) {
       throw new IllegalArgumentException(
           "Cannot publish %s: the mapper found no properties, so the payload would be empty. [Hint: add getters, or use a record]"

@@ -16,7 +16,9 @@ import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Observes Hibernate's side of a Spring transaction. During Spring's commit, Hibernate flushes the session and runs callbacks of its own before it commits. This class runs a final check after those steps, and notes how the transaction has ended. It needs Hibernate on the class path.
+ * Observes Hibernate's side of a Spring transaction. During Spring's commit, Hibernate flushes the
+ * session and runs callbacks of its own before it commits. This class runs a final check after
+ * those steps, and notes how the transaction has ended. It needs Hibernate on the class path.
  */
 final class HibernateTransaction implements TransactionObserver {
   private final TransactionCoordinator coordinator;
@@ -33,7 +35,8 @@ final class HibernateTransaction implements TransactionObserver {
   }
 
   /**
-   * Starts to observe the transaction that the manager has just begun. Returns null if that transaction is not run by Hibernate.
+   * Starts to observe the transaction that the manager has just begun. Returns null if that
+   * transaction is not run by Hibernate.
    */
   static @Nullable HibernateTransaction of(PlatformTransactionManager manager, Runnable lastCheck) {
     if (manager instanceof ResourceTransactionManager resources
@@ -68,7 +71,8 @@ final class HibernateTransaction implements TransactionObserver {
   }
 
   /**
-   * Stops observing Hibernate's session. This is necessary because the session outlives the transaction if the application uses {@code spring.jpa.open-in-view}.
+   * Stops observing Hibernate's session. This is necessary because the session outlives the
+   * transaction if the application uses {@code spring.jpa.open-in-view}.
    */
   void detach() {
     coordinator.removeObserver(this);

@@ -17,10 +17,10 @@ import org.outboxconnect.sql.SqlMigrator;
 import org.springframework.transaction.IllegalTransactionStateException;
 
 /**
- * Records message IDs in an SQL inbox in Spring's current transaction. Recording an ID also registers a
- * check that runs before the commit, just as publishing an event does. The check fails the commit
- * if an SQL error has aborted the transaction or undone a part of it, so that the transaction
- * cannot commit only some of its changes.
+ * Records message IDs in an SQL inbox in Spring's current transaction. Recording an ID also
+ * registers a check that runs before the commit, just as publishing an event does. The check fails
+ * the commit if an SQL error has aborted the transaction or undone a part of it, so that the
+ * transaction cannot commit only some of its changes.
  */
 public record JdbcInbox(DataSource dataSource, Inbox inbox) implements TransactionInbox {
   @Override
@@ -71,7 +71,10 @@ public record JdbcInbox(DataSource dataSource, Inbox inbox) implements Transacti
   }
 
   /**
-   * Tests the inbox with an insert that is rolled back, and throws if the table or a privilege is missing. Without this test, the listener would fail for every Kafka record, and Spring Kafka's default error handler would drop each of those records. This method does not throw if the database is unavailable.
+   * Tests the inbox with an insert that is rolled back, and throws if the table or a privilege is
+   * missing. Without this test, the listener would fail for every Kafka record, and Spring Kafka's
+   * default error handler would drop each of those records. This method does not throw if the
+   * database is unavailable.
    */
   public void requireUsable() {
     refusalOf(connection -> inbox.record(connection, UUID.randomUUID()))
@@ -82,7 +85,10 @@ public record JdbcInbox(DataSource dataSource, Inbox inbox) implements Transacti
             });
   }
 
-  /** Whether {@link #remove} would fail because the table or a privilege is missing. This method tries a removal and rolls it back. It returns false if the database is unavailable. */
+  /**
+   * Whether {@link #remove} would fail because the table or a privilege is missing. This method
+   * tries a removal and rolls it back. It returns false if the database is unavailable.
+   */
   public boolean deniesRemoval() {
     return refusalOf(connection -> inbox.remove(connection, List.of(UUID.randomUUID())))
         .isPresent();

@@ -89,7 +89,10 @@ final class JdbcOutbox implements Outbox, RecordStore {
       separate.run(
           dataSource,
           connection -> {
-            // Do not lock the aggregate, even if outbox.lock-aggregates is set. This separate transaction writes only the event, so it has no change whose commit order matters. Taking the lock could also deadlock, because the transaction that holds the lock may be waiting for this Kafka send.
+            // Do not lock the aggregate, even if outbox.lock-aggregates is set. This separate
+            // transaction writes only the event, so it has no change whose commit order matters.
+            // Taking the lock could also deadlock, because the transaction that holds the lock may
+            // be waiting for this Kafka send.
             writer.withoutLocks((type, id) -> true).append(connection, event);
             if (relay != null) {
               afterCommit.add(relay.afterCommitOn(connection));
@@ -125,7 +128,10 @@ final class JdbcOutbox implements Outbox, RecordStore {
     onConnection(
         dataSource,
         connection -> {
-          // Refuse a transaction that Spring regards as read-only. The writer checks only the connection's own flag, which is not enough. LazyConnectionDataSourceProxy does not set that flag on the connections of its read-only DataSource. So after the first statement, the writer cannot tell that the transaction is read-only.
+          // Refuse a transaction that Spring regards as read-only. The writer checks only the
+          // connection's own flag, which is not enough. LazyConnectionDataSourceProxy does not set
+          // that flag on the connections of its read-only DataSource. So after the first statement,
+          // the writer cannot tell that the transaction is read-only.
           if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()
               && (SqlMigrator.supports(connection) || !connection.isReadOnly())) {
             throw new IllegalTransactionStateException(
@@ -134,7 +140,9 @@ final class JdbcOutbox implements Outbox, RecordStore {
           if (SqlMigrator.supports(connection)) {
             appendGuarded(connection, batch, transaction);
           } else {
-            // Check at commit that PostgreSQL has not aborted the transaction. If the application has caught an SQL error and continued, the driver's commit would roll back without an exception.
+            // Check at commit that PostgreSQL has not aborted the transaction. If the application
+            // has caught an SQL error and continued, the driver's commit would roll back without an
+            // exception.
             transaction.checkAtCommit(
                 () -> onConnection(dataSource, OutboxWriter::requireCommittable));
             AggregateLocks.append(writer, connection, batch, transaction);
@@ -146,8 +154,9 @@ final class JdbcOutbox implements Outbox, RecordStore {
   }
 
   /**
-   * Gives each transaction that begins after this call a {@link TransactionGuard}, which detects that the database has
-   * rolled the transaction back without Spring's knowledge. Only databases other than PostgreSQL need this guard.
+   * Gives each transaction that begins after this call a {@link TransactionGuard}, which detects
+   * that the database has rolled the transaction back without Spring's knowledge. Only databases
+   * other than PostgreSQL need this guard.
    */
   void guardTransactions() {
     tracker.guard(dataSource);
@@ -155,7 +164,9 @@ final class JdbcOutbox implements Outbox, RecordStore {
 
   private void appendGuarded(Connection connection, List<OutboxEvent> batch, Tracked transaction)
       throws SQLException {
-    // Make sure that later transactions get a TransactionGuard. That is normally arranged when the application starts. If the database was down at that time, the starter could not yet tell that it is not PostgreSQL.
+    // Make sure that later transactions get a TransactionGuard. That is normally arranged when the
+    // application starts. If the database was down at that time, the starter could not yet tell
+    // that it is not PostgreSQL.
     guardTransactions();
     TransactionGuard guard = transaction.guard;
     transaction.checkAtCommit(() -> onConnection(dataSource, same -> guard.requireIntact()));
@@ -172,7 +183,8 @@ final class JdbcOutbox implements Outbox, RecordStore {
 
   /**
    * Runs an action on the current transaction's connection. It translates an {@code SQLException}
-   * into an unchecked exception, because by default Spring does not roll back for a checked exception.
+   * into an unchecked exception, because by default Spring does not roll back for a checked
+   * exception.
    */
   static void onConnection(DataSource dataSource, Action action) {
     Connection connection = DataSourceUtils.getConnection(dataSource);

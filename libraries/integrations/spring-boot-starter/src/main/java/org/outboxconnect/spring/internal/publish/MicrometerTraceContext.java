@@ -12,7 +12,9 @@ import org.outboxconnect.client.OutboxWriter;
 import org.springframework.beans.factory.BeanFactory;
 
 /**
- * Supplies the writer with the current span of the application's Micrometer tracer, as W3C trace context headers. It uses the W3C format even if the application propagates traces in another format.
+ * Supplies the writer with the current span of the application's Micrometer tracer, as W3C trace
+ * context headers. It uses the W3C format even if the application propagates traces in another
+ * format.
  */
 final class MicrometerTraceContext {
 

@@ -12,7 +12,9 @@ import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Reports Kafka sends that go through the outbox, but may not have the effect that the application expects. A send outside a transaction is reported, because it is still a dual write. A send in a transaction that cannot commit is reported too. Thread-safe.
+ * Reports Kafka sends that go through the outbox, but may not have the effect that the application
+ * expects. A send outside a transaction is reported, because it is still a dual write. A send in a
+ * transaction that cannot commit is reported too. Thread-safe.
  */
 final class OutsideSends {
   private static final Log LOG = LogFactory.getLog(OutsideSends.class);
@@ -28,7 +30,8 @@ final class OutsideSends {
   }
 
   /**
-   * Counts a send outside a transaction, and logs its call site once. If {@code outbox.kafka.outside-transaction} is {@code fail}, this method throws instead of logging.
+   * Counts a send outside a transaction, and logs its call site once. If {@code
+   * outbox.kafka.outside-transaction} is {@code fail}, this method throws instead of logging.
    */
   void admit(String topic) {
     counter.accept(topic);
@@ -46,7 +49,9 @@ final class OutsideSends {
   }
 
   /**
-   * Logs a send in a transaction that is already marked for rollback. The record will be discarded. This can happen when the application catches an exception, and then sends a record to announce that failure.
+   * Logs a send in a transaction that is already marked for rollback. The record will be discarded.
+   * This can happen when the application catches an exception, and then sends a record to announce
+   * that failure.
    */
   void reportDoomed(String topic) {
     String site = callSite(topic);
@@ -67,7 +72,10 @@ final class OutsideSends {
             .formatted(callSite(topic), topic));
   }
 
-  /** Logs a warning, unless the same text has been logged before. The text names the call site, so each call site is logged once. */
+  /**
+   * Logs a warning, unless the same text has been logged before. The text names the call site, so
+   * each call site is logged once.
+   */
   void warnOnce(String message) {
     if (logged.size() < MAX_CALL_SITES && logged.add(message)) {
       LOG.warn(message);

@@ -70,7 +70,8 @@ public final class PublishAutoConfiguration {
       JsonCodec json,
       BeanFactory beans,
       ObjectProvider<Migrations> migrations) {
-    // Make Spring create the Migrations bean before the properties are read below. That bean applies the migrations, and stores the outbox table's name in the properties.
+    // Make Spring create the Migrations bean before the properties are read below. That bean
+    // applies the migrations, and stores the outbox table's name in the properties.
     migrations.ifAvailable(applied -> {});
     OutboxWriter.Builder writer =
         OutboxWriter.builder()

@@ -39,7 +39,12 @@ final class R2dbcOutbox implements ReactiveOutbox {
   private static final String ENDED = "outbox_transaction_has_ended";
 
   /**
-   * An SQL expression that makes a statement fail unless it runs in the expected transaction; see {@link #run}. The expression replaces the first parameter of each statement that writes events. In the expected transaction, it returns that parameter. In any other transaction, it casts an invalid string to an array, which raises an error. That string includes a parameter so that it is not a constant. The planner could evaluate a constant while it builds a generic plan, and the statement would then fail in the expected transaction too.
+   * An SQL expression that makes a statement fail unless it runs in the expected transaction; see
+   * {@link #run}. The expression replaces the first parameter of each statement that writes events.
+   * In the expected transaction, it returns that parameter. In any other transaction, it casts an
+   * invalid string to an array, which raises an error. That string includes a parameter so that it
+   * is not a constant. The planner could evaluate a constant while it builds a generic plan, and
+   * the statement would then fail in the expected transaction too.
    */
   private static final String FIRST_PARAMETER =
       "(CASE WHEN pg_catalog.pg_current_xact_id_if_assigned()::text = $%1$d THEN $1::text[] ELSE ('"
@@ -81,7 +86,8 @@ final class R2dbcOutbox implements ReactiveOutbox {
         .flatMap(
             transaction ->
                 ConnectionFactoryUtils.getConnection(connections)
-                    // Require an open transaction. Unlike in JDBC, isAutoCommit() shows the server's state: it is false only while the server has a transaction open.
+                    // Require an open transaction. Unlike in JDBC, isAutoCommit() shows the
+                    // server's state: it is false only while the server has a transaction open.
                     .filter(connection -> !connection.isAutoCommit())
                     .flatMap(connection -> write(transaction, connection, converter.of(events))))
         .switchIfEmpty(Mono.error(Events::noTransaction));
@@ -101,13 +107,15 @@ final class R2dbcOutbox implements ReactiveOutbox {
         });
     return Flux.deferContextual(
             context -> {
-              // Make the subscriber's Micrometer observation current while the writer builds its SQL commands, because the writer reads the trace context from the current thread.
+              // Make the subscriber's Micrometer observation current while the writer builds its
+              // SQL commands, because the writer reads the trace context from the current thread.
               Supplier<List<OutboxWriter.Command>> commands = () -> writer.commands(batch);
               Optional<Observation> observation = context.getOrEmpty("micrometer.observation");
               return Flux.fromIterable(
                   observation.map(current -> current.scoped(commands)).orElseGet(commands));
             })
-        // If there is a payload store, build the commands on another thread. Building them can upload a large payload, which must not block the driver's event loop.
+        // If there is a payload store, build the commands on another thread. Building them can
+        // upload a large payload, which must not block the driver's event loop.
         .subscribeOn(uploads ? Schedulers.boundedElastic() : Schedulers.immediate())
         .collectList()
         .flatMapMany(commands -> run(connection, commands))
@@ -116,7 +124,8 @@ final class R2dbcOutbox implements ReactiveOutbox {
   }
 
   /**
-   * Runs the writer's SQL commands, but only in the transaction that the server has open now. This method reads the ID of that transaction first, and each command checks the ID. When a
+   * Runs the writer's SQL commands, but only in the transaction that the server has open now. This
+   * method reads the ID of that transaction first, and each command checks the ID. When a
    * subscription is cancelled, another thread rolls the transaction back, and the driver learns of
    * that later than the server. Without this check, a command could run after that ROLLBACK, and
    * commit its event without the application's other changes.

@@ -12,13 +12,18 @@ interface RecordStore {
   Optional<Tracked> transaction();
 
   /**
-   * Writes the event in the transaction. Unlike {@code Outbox.publish}, this method never flushes pending JPA changes first, because the caller may be a JPA entity callback that runs during a flush.
+   * Writes the event in the transaction. Unlike {@code Outbox.publish}, this method never flushes
+   * pending JPA changes first, because the caller may be a JPA entity callback that runs during a
+   * flush.
    */
   void append(OutboxEvent event, Tracked transaction);
 
   /** Writes the event in a transaction of its own, and commits that transaction at once. */
   void appendAlone(OutboxEvent event);
 
-  /** Aborts the current transaction in the database itself, so that Spring's commit throws. This is used when it is too late for Spring's rollback-only flag to take effect. */
+  /**
+   * Aborts the current transaction in the database itself, so that Spring's commit throws. This is
+   * used when it is too late for Spring's rollback-only flag to take effect.
+   */
   void abort();
 }

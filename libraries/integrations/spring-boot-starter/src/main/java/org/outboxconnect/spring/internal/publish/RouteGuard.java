@@ -9,7 +9,10 @@ import org.springframework.transaction.IllegalTransactionStateException;
 /**
  * Keeps an application statement from running in the wrong database of a routing data source.
  * Behind a {@code LazyConnectionDataSourceProxy}, the first statement selects the database for the
- * whole transaction, even if that statement writes an event. So if a transaction begins by publishing an event, this guard checks the application's first statement. It refuses that statement if the routing data source would select another database for it than it did for the event.
+ * whole transaction, even if that statement writes an event. So if a transaction begins by
+ * publishing an event, this guard checks the application's first statement. It refuses that
+ * statement if the routing data source would select another database for it than it did for the
+ * event.
  */
 final class RouteGuard {
 
@@ -23,12 +26,15 @@ final class RouteGuard {
   }
 
   /**
-   * Runs the Spring Boot starter's own statements, such as those that write an event. If they are the first statements of the transaction, this method remembers which database the router selects for them.
+   * Runs the Spring Boot starter's own statements, such as those that write an event. If they are
+   * the first statements of the transaction, this method remembers which database the router
+   * selects for them.
    */
   void publish(Runnable statements) {
     if (!hasStatement && selectedByEvent == null) {
       Optional<Object> target = DataSources.currentTarget(router);
-      // Ask the router a second time, and remember no database if the answers differ. The answers differ if the router balances load, and such a router cannot be checked.
+      // Ask the router a second time, and remember no database if the answers differ. The answers
+      // differ if the router balances load, and such a router cannot be checked.
       selectedByEvent =
           target.equals(DataSources.currentTarget(router)) ? target.orElse(null) : null;
     }

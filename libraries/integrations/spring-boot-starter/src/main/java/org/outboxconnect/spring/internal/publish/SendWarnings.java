@@ -30,7 +30,11 @@ final class SendWarnings {
   }
 
   /**
-   * Warns after a rollback if the sender may not know that its records were discarded. There are two such cases. In the first, an exception has made the transaction fail, but the rollback happens during a call of {@code commit}. The code that began the transaction still tried to commit it, so that code has not seen the exception. In the second case, the transaction was suspended after a send. The work that ran in the meantime may have marked the records as sent.
+   * Warns after a rollback if the sender may not know that its records were discarded. There are
+   * two such cases. In the first, an exception has made the transaction fail, but the rollback
+   * happens during a call of {@code commit}. The code that began the transaction still tried to
+   * commit it, so that code has not seen the exception. In the second case, the transaction was
+   * suspended after a send. The work that ran in the meantime may have marked the records as sent.
    */
   void afterRollback(boolean hasFailed) {
     if (hasFailed && StackWalker.getInstance().walk(all -> all.anyMatch(SendWarnings::commits))) {
@@ -46,7 +50,10 @@ final class SendWarnings {
   }
 
   /**
-   * Searches the call stack for the innermost callback of a Kafka send, and returns its stack frame as a string. The result is empty if there is no such callback, or if the callback does not run inside the transaction. A callback that is a method reference may have no frame in the application's code. The result then names the application code that called it.
+   * Searches the call stack for the innermost callback of a Kafka send, and returns its stack frame
+   * as a string. The result is empty if there is no such callback, or if the callback does not run
+   * inside the transaction. A callback that is a method reference may have no frame in the
+   * application's code. The result then names the application code that called it.
    */
   private static Optional<String> inlineCallback() {
     List<StackFrame> frames = StackWalker.getInstance().walk(all -> all.toList());

@@ -23,7 +23,10 @@ import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Commits a write in a JDBC transaction of its own, which Spring does not manage. The outbox uses this class to store a Kafka send that cannot join a Spring transaction. If the thread already holds an idle connection, this class uses that connection instead of taking a second one. Threads that each hold a connection and wait for a second connection can exhaust the pool.
+ * Commits a write in a JDBC transaction of its own, which Spring does not manage. The outbox uses
+ * this class to store a Kafka send that cannot join a Spring transaction. If the thread already
+ * holds an idle connection, this class uses that connection instead of taking a second one. Threads
+ * that each hold a connection and wait for a second connection can exhaust the pool.
  */
 final class SeparateTransaction {
   private static final String HINT =
@@ -32,7 +35,10 @@ final class SeparateTransaction {
   private final ObjectProvider<DataSourcePoolMetadataProvider> pools;
   private final AtomicBoolean hasWarned = new AtomicBoolean();
 
-  /** The number of connections that threads hold while they wait in {@link #borrow} for an additional connection. */
+  /**
+   * The number of connections that threads hold while they wait in {@link #borrow} for an
+   * additional connection.
+   */
   private final AtomicInteger heldByWaiters = new AtomicInteger();
 
   SeparateTransaction(ObjectProvider<DataSourcePoolMetadataProvider> pools) {
@@ -57,7 +63,10 @@ final class SeparateTransaction {
   }
 
   /**
-   * Takes a connection from the pool, in addition to any that this thread already holds. If all connections of the pool belong to threads that wait for an additional connection, none of those threads can continue. This method fails instead of completing such a deadlock, which lets the other threads continue.
+   * Takes a connection from the pool, in addition to any that this thread already holds. If all
+   * connections of the pool belong to threads that wait for an additional connection, none of those
+   * threads can continue. This method fails instead of completing such a deadlock, which lets the
+   * other threads continue.
    */
   private Connection borrow(DataSource source) throws SQLException {
     int held = heldConnections(source);
@@ -82,7 +91,9 @@ final class SeparateTransaction {
   }
 
   /**
-   * Warns once if the whole pool is in use. The pool itself reports the shortage only after its timeout. By then, the code that waits for the send may have given up, and would not see that error.
+   * Warns once if the whole pool is in use. The pool itself reports the shortage only after its
+   * timeout. By then, the code that waits for the send may have given up, and would not see that
+   * error.
    */
   private void warnIfExhausted(DataSource source) {
     if (!hasWarned.get()
@@ -108,7 +119,9 @@ final class SeparateTransaction {
   }
 
   /**
-   * Counts the connections of this data source that the thread holds. The result is 0 for a routing data source or a {@link LazyConnectionDataSourceProxy}. With those, it is unknown which pool a connection is from, or whether it has been taken from a pool yet.
+   * Counts the connections of this data source that the thread holds. The result is 0 for a routing
+   * data source or a {@link LazyConnectionDataSourceProxy}. With those, it is unknown which pool a
+   * connection is from, or whether it has been taken from a pool yet.
    */
   private static int heldConnections(DataSource source) {
     if (DataSources.router(source).isPresent()
@@ -164,8 +177,8 @@ final class SeparateTransaction {
   }
 
   /**
-   * Finds the idle connection of an open Hibernate session. With {@code spring.jpa.open-in-view}, a web request keeps its
-   * connection between transactions.
+   * Finds the idle connection of an open Hibernate session. With {@code spring.jpa.open-in-view}, a
+   * web request keeps its connection between transactions.
    */
   private static final class OpenSession {
     static @Nullable Connection connection(DataSource source) {

@@ -19,12 +19,18 @@ import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.data.mongodb.MongoTransactionManager;
 import org.springframework.transaction.TransactionManager;
 
-/** Records message IDs in a MongoDB inbox, in the current transaction of a {@link MongoTransactionManager}. */
+/**
+ * Records message IDs in a MongoDB inbox, in the current transaction of a {@link
+ * MongoTransactionManager}.
+ */
 public final class SpringDataMongoInbox implements TransactionInbox {
   private final MongoDatabaseFactory databases;
   private final Function<String, MongoInbox> create;
 
-  /** The inboxes by database name, because the {@link MongoDatabaseFactory} can choose a database for each tenant. */
+  /**
+   * The inboxes by database name, because the {@link MongoDatabaseFactory} can choose a database
+   * for each tenant.
+   */
   private final Map<String, MongoInbox> inboxes = new ConcurrentHashMap<>();
 
   /** Creates the inbox of one consumer. Its entries expire after the time {@code retention}. */

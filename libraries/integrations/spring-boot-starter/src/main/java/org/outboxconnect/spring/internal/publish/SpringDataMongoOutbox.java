@@ -33,7 +33,10 @@ final class SpringDataMongoOutbox implements Outbox, RecordStore {
   private final Events converter;
   private final BiConsumer<String, String> committed;
 
-  /** The outboxes by database name, because the {@link MongoDatabaseFactory} can choose a database for each tenant. */
+  /**
+   * The outboxes by database name, because the {@link MongoDatabaseFactory} can choose a database
+   * for each tenant.
+   */
   private final Map<String, MongoOutbox> outboxes = new ConcurrentHashMap<>();
 
   SpringDataMongoOutbox(

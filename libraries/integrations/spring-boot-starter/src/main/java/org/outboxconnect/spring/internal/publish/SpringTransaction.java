@@ -11,7 +11,9 @@ import org.outboxconnect.spring.internal.Requests;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Connects {@code OutboxProducer}, the Kafka producer that writes its records to the outbox, to Spring's transactions. A record is written in Spring's current transaction, or in a separate transaction if it cannot join one.
+ * Connects {@code OutboxProducer}, the Kafka producer that writes its records to the outbox, to
+ * Spring's transactions. A record is written in Spring's current transaction, or in a separate
+ * transaction if it cannot join one.
  */
 record SpringTransaction(Supplier<Outbox> outbox, OutsideSends outside)
     implements CurrentTransaction {
@@ -33,7 +35,8 @@ record SpringTransaction(Supplier<Outbox> outbox, OutsideSends outside)
     Tracked transaction = writable().filter(open -> !Requests.isSending()).orElse(null);
     event.topic().ifPresent(topic -> noteOrder(topic, transaction));
     if (!(outbox.get() instanceof RecordStore store)) {
-      // The test kit or the application has supplied its own Outbox bean. That bean lacks the methods of RecordStore, so publish the record as an ordinary event.
+      // The test kit or the application has supplied its own Outbox bean. That bean lacks the
+      // methods of RecordStore, so publish the record as an ordinary event.
       outbox.get().publish(event);
     } else if (transaction != null) {
       if (transaction.execution.isRollbackOnly()) {

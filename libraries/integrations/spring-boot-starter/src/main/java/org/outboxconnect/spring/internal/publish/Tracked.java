@@ -28,14 +28,20 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Holds the state of one Spring transaction that {@link TransactionTracker} follows. This object is registered as a transaction synchronization, and runs before all other synchronizations. Immediately before the commit, it runs the <i>last check</i>, which throws if the transaction must not commit, for example because one of its events could not be written. A <i>participant</i> is an inner {@code @Transactional} method that has joined the transaction.
+ * Holds the state of one Spring transaction that {@link TransactionTracker} follows. This object is
+ * registered as a transaction synchronization, and runs before all other synchronizations.
+ * Immediately before the commit, it runs the <i>last check</i>, which throws if the transaction
+ * must not commit, for example because one of its events could not be written. A <i>participant</i>
+ * is an inner {@code @Transactional} method that has joined the transaction.
  */
 final class Tracked implements TransactionSynchronization, PriorityOrdered {
   final TransactionExecution execution;
   final TransactionGuard guard = new TransactionGuard();
 
   /**
-   * The aggregates that are locked for this transaction's events, if {@code outbox.lock-aggregates} is set. Each lock is held by this transaction, or by a suspended outer transaction. An element consists of the database's URL, the aggregate type and the aggregate ID.
+   * The aggregates that are locked for this transaction's events, if {@code outbox.lock-aggregates}
+   * is set. Each lock is held by this transaction, or by a suspended outer transaction. An element
+   * consists of the database's URL, the aggregate type and the aggregate ID.
    */
   final Set<List<String>> locks = new LinkedHashSet<>();
 
@@ -46,7 +52,8 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   @Nullable SendWarnings warnings; // null until the transaction sends a Kafka record
 
   /**
-   * Whether the last check has begun, and will not run again. After that point, a failure can prevent the commit only by aborting the transaction in the database.
+   * Whether the last check has begun, and will not run again. After that point, a failure can
+   * prevent the commit only by aborting the transaction in the database.
    */
   boolean isPastLastCheck;
 
@@ -56,7 +63,9 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   private @Nullable RouteGuard route;
 
   /**
-   * The resources, such as connection holders, that Spring has bound to the thread for this transaction. The list excludes a resource that is bound after the transaction has begun, or that belongs to an outer transaction.
+   * The resources, such as connection holders, that Spring has bound to the thread for this
+   * transaction. The list excludes a resource that is bound after the transaction has begun, or
+   * that belongs to an outer transaction.
    */
   private final List<Object> resources;
 
@@ -78,7 +87,10 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   Tracked(TransactionExecution transaction, PlatformTransactionManager manager) {
     this.execution = transaction;
     this.manager = manager;
-    // Collect the thread's resources that no other tracked transaction owns. Always include the resource of this transaction's manager, even if another transaction owns it. A JPA transaction that has ended can leave its connection bound to the thread, and the JDBC transaction manager then uses that connection for its new transaction.
+    // Collect the thread's resources that no other tracked transaction owns. Always include the
+    // resource of this transaction's manager, even if another transaction owns it. A JPA
+    // transaction that has ended can leave its connection bound to the thread, and the JDBC
+    // transaction manager then uses that connection for its new transaction.
     Object begun =
         manager instanceof ResourceTransactionManager own
             ? TransactionSynchronizationManager.getResource(own.getResourceFactory())
@@ -111,7 +123,9 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Whether the transaction is still open. This method also asks Hibernate, because Spring's status is not enough. Hibernate runs callbacks of its own after it has committed, and before Spring reports the commit.
+   * Whether the transaction is still open. This method also asks Hibernate, because Spring's status
+   * is not enough. Hibernate runs callbacks of its own after it has committed, and before Spring
+   * reports the commit.
    */
   boolean isOpen() {
     return outcome == null && (hibernate == null || hibernate.isOpen());
@@ -121,7 +135,10 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
     return outcome != null && outcome == STATUS_ROLLED_BACK;
   }
 
-  /** Whether the transaction is known to have ended in the database, so that its connection has no uncommitted work. */
+  /**
+   * Whether the transaction is known to have ended in the database, so that its connection has no
+   * uncommitted work.
+   */
   boolean hasReleased() {
     return hibernate != null
         ? hibernate.hasEnded()
@@ -139,7 +156,9 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Runs the Spring Boot starter's own statements, such as those that write an event. The {@link RouteGuard}, which checks the database that a routing data source selects for the application's statements, must not mistake them for statements of the application.
+   * Runs the Spring Boot starter's own statements, such as those that write an event. The {@link
+   * RouteGuard}, which checks the database that a routing data source selects for the application's
+   * statements, must not mistake them for statements of the application.
    */
   void runOwn(Runnable statements) {
     if (route == null) {
@@ -155,7 +174,9 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
         && TransactionSynchronizationManager.getResource(guarded) instanceof ConnectionHolder holder
         && owns(holder)) {
       try {
-        // Create an unused statement, so that the TransactionGuard sets its mark now. The mark, such as a savepoint, lets the guard detect that the database has ended the transaction. A StatementHook calls the guard whenever a statement is created.
+        // Create an unused statement, so that the TransactionGuard sets its mark now. The mark,
+        // such as a savepoint, lets the guard detect that the database has ended the transaction. A
+        // StatementHook calls the guard whenever a statement is created.
         holder.getConnection().createStatement().close();
       } catch (SQLException unavailable) {
         // Ignore the failure. Spring is about to create a savepoint on this connection, which fails
@@ -165,8 +186,10 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Marks the transaction for rollback because one of its events could not be written. This method joins the transaction as a participant, and sets the rollback-only flag on the participant's status, so that the commit throws. If the flag were set on the status of the code that began the transaction,
-   * Spring would roll back without an exception.
+   * Marks the transaction for rollback because one of its events could not be written. This method
+   * joins the transaction as a participant, and sets the rollback-only flag on the participant's
+   * status, so that the commit throws. If the flag were set on the status of the code that began
+   * the transaction, Spring would roll back without an exception.
    */
   void setRollbackOnly() {
     lacksEvent = true;
@@ -206,7 +229,10 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   void beforeManagerCommits() {
     flushing = true;
     isPastLastCheck = hibernate == null;
-    // Run the check now, unless Hibernate has yet to flush and a TransactionGuard is in use. That guard verifies that the database has not ended the transaction early. It can do so only once, so its check has to come after the statements of the flush. If an event is already known to be missing, run the check now in any case.
+    // Run the check now, unless Hibernate has yet to flush and a TransactionGuard is in use. That
+    // guard verifies that the database has not ended the transaction early. It can do so only once,
+    // so its check has to come after the statements of the flush. If an event is already known to
+    // be missing, run the check now in any case.
     if (hibernate == null || guarded == null || lacksEvent) {
       check();
     }
@@ -226,7 +252,9 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
       }
       lastCheck.run();
     } catch (UnexpectedRollbackException e) {
-      // Throw an IllegalStateException instead, and keep this exception so that reportRefusal can throw it after the rollback. If an UnexpectedRollbackException were thrown here, Spring would assume that the transaction is already rolled
+      // Throw an IllegalStateException instead, and keep this exception so that reportRefusal can
+      // throw it after the rollback. If an UnexpectedRollbackException were thrown here, Spring
+      // would assume that the transaction is already rolled
       // back, and Spring's cleanup would then commit it.
       refusal = e;
       throw new IllegalStateException(e.getMessage());
@@ -237,7 +265,8 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * If the last check has refused the commit, throws the {@link UnexpectedRollbackException} that {@link #check} has kept. Call this method after the transaction has been rolled back.
+   * If the last check has refused the commit, throws the {@link UnexpectedRollbackException} that
+   * {@link #check} has kept. Call this method after the transaction has been rolled back.
    */
   void reportRefusal() {
     if (refusal != null) {
@@ -246,7 +275,8 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Adds an action that runs after the commit. Equal actions are stored once with a count, so that adding the same action again takes no further memory.
+   * Adds an action that runs after the commit. Equal actions are stored once with a count, so that
+   * adding the same action again takes no further memory.
    */
   void onCommit(Runnable action) {
     afterCommit.merge(action, 1, Integer::sum);
@@ -270,7 +300,9 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Forgets the after-commit actions and the aggregate locks that were added after the savepoint. Spring rolls back to a savepoint when a NESTED transaction fails. The events of that transaction are then never committed, and the database releases its locks.
+   * Forgets the after-commit actions and the aggregate locks that were added after the savepoint.
+   * Spring rolls back to a savepoint when a NESTED transaction fails. The events of that
+   * transaction are then never committed, and the database releases its locks.
    */
   @Override
   public void savepointRollback(Object savepoint) {
@@ -282,7 +314,10 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Notes that Spring is about to commit or roll back, and whether a participant has failed. The status in {@link #afterCompletion} does not prove that the transaction has ended. If a BEFORE_COMMIT callback throws UnexpectedRollbackException, Spring reports a rollback that it has not performed. Spring skips this method in that case.
+   * Notes that Spring is about to commit or roll back, and whether a participant has failed. The
+   * status in {@link #afterCompletion} does not prove that the transaction has ended. If a
+   * BEFORE_COMMIT callback throws UnexpectedRollbackException, Spring reports a rollback that it
+   * has not performed. Spring skips this method in that case.
    */
   @Override
   public void beforeCompletion() {
@@ -296,7 +331,9 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   public void afterCommit() {
     outcome = STATUS_COMMITTED;
     if (lacksEvent && hibernate != null && hibernate.hasRolledBack) {
-      // Spring reports a commit, because it did not notice the rollback-only flag. Hibernate noticed the flag, and rolled back without an exception. Throw, so that the caller learns of the rollback.
+      // Spring reports a commit, because it did not notice the rollback-only flag. Hibernate
+      // noticed the flag, and rolled back without an exception. Throw, so that the caller learns of
+      // the rollback.
       throw TransactionGuard.missingEvent();
     }
     if (wakeUp != null && !afterCommit.isEmpty()) {

@@ -9,16 +9,21 @@ import org.outboxconnect.sql.internal.Sql;
 import org.springframework.transaction.UnexpectedRollbackException;
 
 /**
- * Keeps a Spring transaction from committing after the database has rolled it back, or after the writer has rolled it back because an event could not be written. On databases other than PostgreSQL, a deadlock rolls the transaction back. If the application catches that error, its next statements begin a new transaction. An event would then commit without the earlier changes. To detect that, the
- * guard sets a <i>mark</i>, such as a savepoint, which disappears when the transaction ends. The
- * mark has to be set before the transaction's first statement.
+ * Keeps a Spring transaction from committing after the database has rolled it back, or after the
+ * writer has rolled it back because an event could not be written. On databases other than
+ * PostgreSQL, a deadlock rolls the transaction back. If the application catches that error, its
+ * next statements begin a new transaction. An event would then commit without the earlier changes.
+ * To detect that, the guard sets a <i>mark</i>, such as a savepoint, which disappears when the
+ * transaction ends. The mark has to be set before the transaction's first statement.
  */
 final class TransactionGuard {
 
   private @Nullable TransactionMark mark;
   private boolean hasFailed;
 
-  /** Sets the mark, unless it has already been set. Throws only if the connection cannot be opened. */
+  /**
+   * Sets the mark, unless it has already been set. Throws only if the connection cannot be opened.
+   */
   void mark(Connection connection) throws SQLException {
     if (mark != null) {
       return;
@@ -27,7 +32,9 @@ final class TransactionGuard {
     try {
       mark = sql.isPresent() ? sql.get().dialect().markTransaction(connection) : () -> true;
     } catch (SQLException | RuntimeException e) {
-      // The mark could not be set. Instead of throwing, use a mark that always reports that the transaction has ended. That fails the commit only if the transaction publishes an event or writes to the inbox, because other transactions never check the mark.
+      // The mark could not be set. Instead of throwing, use a mark that always reports that the
+      // transaction has ended. That fails the commit only if the transaction publishes an event or
+      // writes to the inbox, because other transactions never check the mark.
       mark = () -> false;
     }
   }

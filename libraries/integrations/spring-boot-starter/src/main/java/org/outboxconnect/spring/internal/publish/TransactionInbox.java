@@ -6,7 +6,9 @@ import org.outboxconnect.client.InboxOutcome;
 
 /** One consumer's inbox, written in Spring's current transaction. Thread-safe. */
 public interface TransactionInbox {
-  /** Records the message IDs in the inbox, and returns for each ID whether it is new or a duplicate. */
+  /**
+   * Records the message IDs in the inbox, and returns for each ID whether it is new or a duplicate.
+   */
   List<InboxOutcome> record(List<UUID> ids);
 
   /** Whether the inbox has the ID. This method does not record the ID. */

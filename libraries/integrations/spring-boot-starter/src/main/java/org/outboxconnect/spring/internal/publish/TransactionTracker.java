@@ -19,9 +19,9 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Follows the transactions of every transaction manager bean. After a commit or rollback, Spring
- * still hands out the old connection to callbacks, and whatever a callback writes on that connection is lost or commits
- * separately. The JDBC driver cannot tell that Spring's transaction has ended, so the end of each
- * transaction is recorded here.
+ * still hands out the old connection to callbacks, and whatever a callback writes on that
+ * connection is lost or commits separately. The JDBC driver cannot tell that Spring's transaction
+ * has ended, so the end of each transaction is recorded here.
  */
 final class TransactionTracker implements BeanPostProcessor {
   static final boolean HAS_HIBERNATE =
@@ -37,15 +37,24 @@ final class TransactionTracker implements BeanPostProcessor {
   private static final ThreadLocal<Deque<Tracked>> STACK = ThreadLocal.withInitial(ArrayDeque::new);
 
   /**
-   * The transaction that has ended most recently on this thread. {@link Listener} removes a transaction from {@link #STACK} when it ends, but the transaction listeners that run later must still be able to find it. The reference is weak, because after those listeners there is no further callback in which it could be cleared.
+   * The transaction that has ended most recently on this thread. {@link Listener} removes a
+   * transaction from {@link #STACK} when it ends, but the transaction listeners that run later must
+   * still be able to find it. The reference is weak, because after those listeners there is no
+   * further callback in which it could be cleared.
    */
   private static final ThreadLocal<WeakReference<Tracked>> LAST_ENDED =
       ThreadLocal.withInitial(() -> new WeakReference<>(null));
 
-  /** The data source whose transactions get a {@link TransactionGuard}. It is set to the outbox's data source once that database is known not to be PostgreSQL. */
+  /**
+   * The data source whose transactions get a {@link TransactionGuard}. It is set to the outbox's
+   * data source once that database is known not to be PostgreSQL.
+   */
   private volatile @Nullable DataSource guarded;
 
-  /** The data source whose transactions get a {@link RouteGuard}. It is set to the outbox's data source if that is a {@link LazyConnectionDataSourceProxy} around a routing data source. */
+  /**
+   * The data source whose transactions get a {@link RouteGuard}. It is set to the outbox's data
+   * source if that is a {@link LazyConnectionDataSourceProxy} around a routing data source.
+   */
   private volatile @Nullable DataSource lazilyRouted;
 
   private final class Listener implements TransactionExecutionListener {
@@ -57,7 +66,9 @@ final class TransactionTracker implements BeanPostProcessor {
 
     /**
      * Makes each {@link TransactionGuard} set its mark before a nested transaction creates its
-     * savepoint. The guard uses the mark to detect that the database has ended the transaction early, and the mark can itself be a savepoint. If the mark were set later, a rollback of the nested transaction would remove it.
+     * savepoint. The guard uses the mark to detect that the database has ended the transaction
+     * early, and the mark can itself be a savepoint. If the mark were set later, a rollback of the
+     * nested transaction would remove it.
      */
     @Override
     public void beforeBegin(TransactionExecution transaction) {
@@ -122,12 +133,19 @@ final class TransactionTracker implements BeanPostProcessor {
     return bean;
   }
 
-  /** Gives each later transaction on this data source a {@link TransactionGuard}, which detects that the database has ended the transaction without Spring's knowledge. */
+  /**
+   * Gives each later transaction on this data source a {@link TransactionGuard}, which detects that
+   * the database has ended the transaction without Spring's knowledge.
+   */
   void guard(DataSource dataSource) {
     guarded = dataSource;
   }
 
-  /** Gives each later transaction a {@link RouteGuard}, if this data source is a lazy proxy around a routing data source. That guard keeps the application's statements from running in the wrong database. */
+  /**
+   * Gives each later transaction a {@link RouteGuard}, if this data source is a lazy proxy around a
+   * routing data source. That guard keeps the application's statements from running in the wrong
+   * database.
+   */
   void guardRoutes(DataSource dataSource) {
     if (dataSource instanceof LazyConnectionDataSourceProxy
         && DataSources.router(dataSource).isPresent()) {
@@ -136,13 +154,18 @@ final class TransactionTracker implements BeanPostProcessor {
   }
 
   /**
-   * Returns this thread's open transaction on a resource factory, such as a {@code DataSource} or a {@code MongoDatabaseFactory}. This is the transaction that owns the resource that Spring has bound to the thread for that factory.
+   * Returns this thread's open transaction on a resource factory, such as a {@code DataSource} or a
+   * {@code MongoDatabaseFactory}. This is the transaction that owns the resource that Spring has
+   * bound to the thread for that factory.
    */
   static Optional<Tracked> of(Object factory) {
     return ownerOf(TransactionSynchronizationManager.getResource(factory)).filter(Tracked::isOpen);
   }
 
-  /** Returns the transaction for which Spring has bound this resource to the thread, even if that transaction has ended. */
+  /**
+   * Returns the transaction for which Spring has bound this resource to the thread, even if that
+   * transaction has ended.
+   */
   static Optional<Tracked> ownerOf(@Nullable Object resource) {
     return all().filter(each -> each.owns(resource)).findFirst();
   }

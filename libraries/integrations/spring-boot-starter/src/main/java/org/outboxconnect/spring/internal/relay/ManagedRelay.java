@@ -39,7 +39,10 @@ public final class ManagedRelay implements SmartLifecycle, DisposableBean {
   }
 
   /**
-   * Starts the relay now, unless it has been started before. This is needed if the application, while it is still starting, publishes an event that names its topic explicitly. The outbox accepts only the explicit topics that are registered with it. The relay registers its list of those topics when it starts, so it has to start before that event is written.
+   * Starts the relay now, unless it has been started before. This is needed if the application,
+   * while it is still starting, publishes an event that names its topic explicitly. The outbox
+   * accepts only the explicit topics that are registered with it. The relay registers its list of
+   * those topics when it starts, so it has to start before that event is written.
    */
   public void startEarly() {
     if (!hasStarted.get() && !hasStarted.getAndSet(true)) {
@@ -48,7 +51,9 @@ public final class ManagedRelay implements SmartLifecycle, DisposableBean {
   }
 
   /**
-   * Makes {@link #stop} do nothing, so that the relay runs until this bean is destroyed. {@link ShutdownOrder} calls this method when the application closes. Spring stops lifecycle beans before it destroys any bean, but other beans can send events until they are destroyed.
+   * Makes {@link #stop} do nothing, so that the relay runs until this bean is destroyed. {@link
+   * ShutdownOrder} calls this method when the application closes. Spring stops lifecycle beans
+   * before it destroys any bean, but other beans can send events until they are destroyed.
    */
   void runUntilDestroyed() {
     isClosing = true;
@@ -104,14 +109,20 @@ public final class ManagedRelay implements SmartLifecycle, DisposableBean {
   }
 
   /**
-   * Returns an action to run after the commit of a transaction that has published events on this connection. An application with a database for each tenant can run a relay for each of those databases; see {@link TenantRelays}. The action notes that the connection's database has received events, and wakes that database's relay.
+   * Returns an action to run after the commit of a transaction that has published events on this
+   * connection. An application with a database for each tenant can run a relay for each of those
+   * databases; see {@link TenantRelays}. The action notes that the connection's database has
+   * received events, and wakes that database's relay.
    */
   public Runnable afterCommitOn(Connection connection) throws SQLException {
     String database = TenantRelays.databaseOf(connection);
     return () -> tenants.ifPresent(relays -> relays.committedIn(database));
   }
 
-  /** Returns the problems that keep events from being published, for the databases other than the application's default database. The map has one entry for each affected tenant. */
+  /**
+   * Returns the problems that keep events from being published, for the databases other than the
+   * application's default database. The map has one entry for each affected tenant.
+   */
   public Map<String, String> tenantProblems() {
     return tenants.map(TenantRelays::problems).orElse(Map.of());
   }

@@ -27,7 +27,10 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.util.ClassUtils;
 
-/** Configures the embedded relay, which runs inside the application if {@code outbox.relay.enabled} is true. */
+/**
+ * Configures the embedded relay, which runs inside the application if {@code outbox.relay.enabled}
+ * is true.
+ */
 @AutoConfiguration
 @EnableConfigurationProperties({
   OutboxProperties.class,
@@ -81,7 +84,8 @@ public final class RelayAutoConfiguration {
 
   private static OutboxRelay.Builder builder(
       OutboxProperties outbox, RelayProperties properties, ApplicationContext context) {
-    // Make Spring create the Migrations bean before the properties are read below. That bean locates the outbox table, and stores the table's name in the properties.
+    // Make Spring create the Migrations bean before the properties are read below. That bean
+    // locates the outbox table, and stores the table's name in the properties.
     context.getBeanProvider(Migrations.class).ifAvailable(applied -> {});
     OutboxRelay.Builder builder =
         OutboxRelay.builder()

@@ -2,7 +2,10 @@ package org.outboxconnect.spring.internal.relay;
 
 import java.util.Map;
 
-/** Supplies the Kafka settings of the application's producer. The embedded relay connects with these settings, because it sends the records that this producer would have sent without the outbox. */
+/**
+ * Supplies the Kafka settings of the application's producer. The embedded relay connects with these
+ * settings, because it sends the records that this producer would have sent without the outbox.
+ */
 public interface RelayConnection {
 
   /**

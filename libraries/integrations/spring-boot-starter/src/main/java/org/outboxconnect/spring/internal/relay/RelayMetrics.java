@@ -11,7 +11,10 @@ import org.outboxconnect.relay.RelayListener;
 import org.outboxconnect.spring.internal.MeterNames;
 import org.springframework.beans.factory.BeanFactory;
 
-/** Reports the embedded relay's activity as Micrometer metrics. Only an application with Micrometer loads this class. */
+/**
+ * Reports the embedded relay's activity as Micrometer metrics. Only an application with Micrometer
+ * loads this class.
+ */
 final class RelayMetrics implements RelayListener {
 
   private final Counter sent;

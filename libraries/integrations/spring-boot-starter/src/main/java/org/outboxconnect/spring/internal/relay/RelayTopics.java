@@ -22,7 +22,9 @@ import org.springframework.util.ClassUtils;
 public record RelayTopics(ExplicitTopics topics) {
 
   /**
-   * Collects the topics from {@code outbox.kafka.topics} and from {@code explicit.topics} in {@code outbox.relay.properties}. It adds the topics that are named by the {@code @AggregateEvent} classes in the application's packages.
+   * Collects the topics from {@code outbox.kafka.topics} and from {@code explicit.topics} in {@code
+   * outbox.relay.properties}. It adds the topics that are named by the {@code @AggregateEvent}
+   * classes in the application's packages.
    */
   static RelayTopics derive(
       KafkaSendProperties sends, RelayProperties relay, ApplicationContext context) {
@@ -46,7 +48,8 @@ public record RelayTopics(ExplicitTopics topics) {
               .ifPresent(topics::add);
         } catch (IllegalArgumentException unresolved) {
           // The class's topic has a placeholder that cannot be resolved. Skip the class, because it
-          // may belong to another Spring profile. If the application does publish such an event, that call fails and reports the unresolved placeholder.
+          // may belong to another Spring profile. If the application does publish such an event,
+          // that call fails and reports the unresolved placeholder.
         }
       }
     }

@@ -17,19 +17,24 @@ import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.util.ClassUtils;
 
 /**
- * Sets the order in which Spring destroys beans at shutdown. The <i>senders</i>, which are the beans that can send Kafka records, are destroyed first. The outbox follows, then the relay, and the database's beans come last. A sender that uses a {@code KafkaTemplate} needs all of these beans, but Spring sees only the sender's dependency on the template.
+ * Sets the order in which Spring destroys beans at shutdown. The <i>senders</i>, which are the
+ * beans that can send Kafka records, are destroyed first. The outbox follows, then the relay, and
+ * the database's beans come last. A sender that uses a {@code KafkaTemplate} needs all of these
+ * beans, but Spring sees only the sender's dependency on the template.
  */
 public final class ShutdownOrder implements ApplicationListener<ContextClosedEvent> {
 
   /**
-   * A placeholder bean name under which the senders are collected. No bean has this name. Each sender must be registered as a dependent of this name with {@code registerDependentBean}.
+   * A placeholder bean name under which the senders are collected. No bean has this name. Each
+   * sender must be registered as a dependent of this name with {@code registerDependentBean}.
    */
   public static final String SENDERS = "outboxSenders";
 
   static final String NAME = "outboxShutdownOrder";
 
   /**
-   * The bean types, grouped into layers. The beans of each layer need the beans of the earlier layers, and are therefore destroyed before them.
+   * The bean types, grouped into layers. The beans of each layer need the beans of the earlier
+   * layers, and are therefore destroyed before them.
    */
   private static final List<List<String>> LAYERS =
       List.of(
@@ -60,7 +65,9 @@ public final class ShutdownOrder implements ApplicationListener<ContextClosedEve
   }
 
   /**
-   * Registers the dependencies between the beans, from which Spring derives the order of destruction. This happens only when the context closes, because registering them earlier could affect the application's startup.
+   * Registers the dependencies between the beans, from which Spring derives the order of
+   * destruction. This happens only when the context closes, because registering them earlier could
+   * affect the application's startup.
    */
   @Override
   public void onApplicationEvent(ContextClosedEvent event) {
@@ -90,7 +97,8 @@ public final class ShutdownOrder implements ApplicationListener<ContextClosedEve
 
   /**
    * Returns the beans with destroy callbacks. They count as senders, because such a callback can
-   * look up a template and send. The result omits the beans that the outbox itself depends on, such as a bean that opens a network tunnel to the database.
+   * look up a template and send. The result omits the beans that the outbox itself depends on, such
+   * as a bean that opens a network tunnel to the database.
    */
   private Stream<String> withDestroyCallbacks(ConfigurableListableBeanFactory beans) {
     Set<String> needed = new HashSet<>();

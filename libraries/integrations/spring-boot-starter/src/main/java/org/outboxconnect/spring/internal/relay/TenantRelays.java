@@ -31,8 +31,10 @@ import org.outboxconnect.spring.internal.DataSources;
 import org.outboxconnect.sql.internal.Sql;
 
 /**
- * Runs a relay for each <i>tenant</i> of an application that has a routing data source, or <i>router</i>. A tenant is one of the router's target data sources. The target that the application's own relay already reads does not count as a tenant. This class also reports every database that has received
- * events but has no relay. Thread-safe.
+ * Runs a relay for each <i>tenant</i> of an application that has a routing data source, or
+ * <i>router</i>. A tenant is one of the router's target data sources. The target that the
+ * application's own relay already reads does not count as a tenant. This class also reports every
+ * database that has received events but has no relay. Thread-safe.
  */
 final class TenantRelays {
 
@@ -50,7 +52,8 @@ final class TenantRelays {
 
   /**
    * The databases that had already received events ({@link #written}) when the last search for new
-   * tenants began. Only these databases can be reported as having no relay. For a database that received its first events later, the next search may still start a relay.
+   * tenants began. Only these databases can be reported as having no relay. For a database that
+   * received its first events later, the next search may still start a relay.
    */
   private volatile Set<String> reviewed = Set.of();
 
@@ -58,7 +61,8 @@ final class TenantRelays {
   private volatile boolean isClosed;
 
   /**
-   * One target of the router, with either its relay or the problem that keeps the relay from starting. A read replica needs no relay, so both fields are null for it.
+   * One target of the router, with either its relay or the problem that keeps the relay from
+   * starting. A read replica needs no relay, so both fields are null for it.
    */
   private record Tenant(
       String key,
@@ -80,7 +84,9 @@ final class TenantRelays {
   }
 
   /**
-   * Returns a string that identifies a connection's database. It is the JDBC URL without parameters and credentials. The connection's catalog is appended, unless the URL already ends with that catalog.
+   * Returns a string that identifies a connection's database. It is the JDBC URL without parameters
+   * and credentials. The connection's catalog is appended, unless the URL already ends with that
+   * catalog.
    */
   static String databaseOf(Connection connection) throws SQLException {
     String url =
@@ -187,7 +193,11 @@ final class TenantRelays {
         .contains(true);
   }
 
-  /** Returns the problems that keep events from being published. The map's key is the tenant's key in the router. For a database that belongs to no tenant, the key is the result of {@link #databaseOf}. */
+  /**
+   * Returns the problems that keep events from being published. The map's key is the tenant's key
+   * in the router. For a database that belongs to no tenant, the key is the result of {@link
+   * #databaseOf}.
+   */
   Map<String, String> problems() {
     Map<String, String> problems = new TreeMap<>();
     if (primaryDatabase != null) {

@@ -15,7 +15,10 @@ import org.outboxconnect.contract.internal.postgresql.SessionSettings;
  */
 public final class PgOutput {
 
-  /** The start of the year 2000, in microseconds since the Unix epoch. PostgreSQL counts its timestamps from that moment. */
+  /**
+   * The start of the year 2000, in microseconds since the Unix epoch. PostgreSQL counts its
+   * timestamps from that moment.
+   */
   public static final long POSTGRES_EPOCH_MICROS = 946_684_800_000_000L;
 
   /** The settings of a replication connection, which determine how values are written as text. */
@@ -25,21 +28,30 @@ public final class PgOutput {
   /** A parsed pgoutput message. */
   public sealed interface Message {}
 
-  /** Marks the start of a transaction. The ID and the commit time together identify the transaction. */
+  /**
+   * Marks the start of a transaction. The ID and the commit time together identify the transaction.
+   */
   public record Begin(long transactionId, long commitMicros) implements Message {}
 
-  /** Marks the end of a transaction. {@code endLsn} is the LSN at which the transaction's commit record ends. */
+  /**
+   * Marks the end of a transaction. {@code endLsn} is the LSN at which the transaction's commit
+   * record ends.
+   */
   public record Commit(long endLsn) implements Message {}
 
   /**
-   * Describes a table. The server sends this message before the first insert into the table, and again after the table's definition has changed.
+   * Describes a table. The server sends this message before the first insert into the table, and
+   * again after the table's definition has changed.
    *
    * @param columnTypes the OID of each column's type, in the order of a row's values
    */
   public record Relation(int oid, String schema, String table, Map<String, Integer> columnTypes)
       implements Message {}
 
-  /** A new row. Its values are parsed only on demand, because most rows may belong to tables that are not outboxes. */
+  /**
+   * A new row. Its values are parsed only on demand, because most rows may belong to tables that
+   * are not outboxes.
+   */
   public record Insert(int relationOid, ByteBuffer row) implements Message {
 
     /** Returns the value of each column as text. An element is null if the column is SQL NULL. */

@@ -26,7 +26,10 @@ public record Standbys(Connection primary, String installation, String slot) {
    */
   public static String commitLevel(Connection primary) throws SQLException {
     String names = Queries.one(primary, "SHOW synchronous_standby_names", row -> row.getString(1));
-    // Return "local" if synchronous_standby_names matches the application_name of the CDC connector. PostgreSQL then treats the connector's replication connection as a synchronous standby. With "on", the connector's commit would wait for a confirmation that only the connector itself can send.
+    // Return "local" if synchronous_standby_names matches the application_name of the CDC
+    // connector. PostgreSQL then treats the connector's replication connection as a synchronous
+    // standby. With "on", the connector's commit would wait for a confirmation that only the
+    // connector itself can send.
     return new SynchronousStandbys(names).matchesConnector() ? "local" : "on";
   }
 
@@ -36,7 +39,8 @@ public record Standbys(Connection primary, String installation, String slot) {
   }
 
   /**
-   * Looks for a standby that has not received the WAL up to {@code lsn}, and returns the name of that standby's physical slot. Returns empty if no standby is behind.
+   * Looks for a standby that has not received the WAL up to {@code lsn}, and returns the name of
+   * that standby's physical slot. Returns empty if no standby is behind.
    */
   public Optional<String> behind(long lsn) throws SQLException {
     return Queries.one(
@@ -48,7 +52,9 @@ public record Standbys(Connection primary, String installation, String slot) {
   }
 
   /**
-   * Waits until the standbys have everything that is committed now. Returns empty if they catch up within {@code patience}. If they do not, it returns the name of the physical slot of a standby that is still behind.
+   * Waits until the standbys have everything that is committed now. Returns empty if they catch up
+   * within {@code patience}. If they do not, it returns the name of the physical slot of a standby
+   * that is still behind.
    */
   public Optional<String> await(Duration patience) throws SQLException, InterruptedException {
     long lsn = flushedLsn(primary);
