@@ -4,22 +4,28 @@
 -- Terms in this file:
 -- - The "previous relay" is the program that published the table's rows before the adoption.
 -- - A row is "waiting" if the previous relay would still send it.
--- - To "mark" a row is to set the table's own column for published rows, such as published_at.
+-- - To "mark" a row is to set the column in which the table records that a row is published, such as published_at.
 -- - The "mapping" says which column supplies each field of an event.
--- - A "question" is a doubt about the table that the caller has to resolve, usually with another argument. For example, the
---   table has a column that delays ("schedules") its rows, but a forwarded row is sent at once.
 --
--- The procedure works in this order:
--- 1. It maps the columns, plans the adoption, and rehearses it with changes that it rolls back. Each of these tasks can
--- refuse the adoption with an error. The procedure catches that error and raises it again, so that the caller sees the
---    message without the call stack of the nested functions.
--- 2. It runs the steps "start", "queue", "drain" and "finish" (see outbox_adoption_step), and commits before each step. A
--- call that only changes the mapping of an adopted table runs only the step "finish" and does not commit, so it can be
---    part of a migration's transaction.
+-- The procedure first prepares the adoption. It maps the columns, plans the adoption, and rehearses it with changes that it
+-- rolls back. Each of these tasks can refuse the adoption with an error. The procedure catches that error and raises it
+-- again, so that the caller sees the message without the call stack of the nested functions.
 --
--- A first adoption locks the table against writers three times: in the rehearsal, in "start" and in "finish".
+-- Some of these errors are "questions": doubts about the table that the caller has to resolve, usually by calling again
+-- with another argument. For example, a table may have a column that schedules a row for a later time. A forwarded row is
+-- sent at once, so the caller has to accept early sending with send_early => true.
 --
--- PostgreSQL does not allow a procedure that commits to have a SET clause. This procedure therefore cannot fix its
+-- The procedure then runs four steps (see outbox_adoption_step), and commits before each of them:
+-- 1. "start" creates the trigger, which at first writes new events to a queue.
+-- 2. "queue" adds the events that the previous relay has not published to the front of that queue.
+-- 3. "drain" moves events from the queue to the outbox.
+-- 4. "finish" empties the queue, and makes the trigger write directly to the outbox.
+--
+-- A first adoption locks the table against writers three times: in the rehearsal, in "start" and in "finish". A later call
+-- that only changes the mapping runs only the step "finish". Such a call does not commit, so it can be part of a
+-- migration's transaction.
+--
+-- PostgreSQL does not allow a procedure that commits to have a SET clause. This procedure therefore cannot set its own
 -- search_path, and leaves the work to functions that can.
 CREATE PROCEDURE outbox_adopt(
   source_table regclass, aggregate_type text DEFAULT NULL, event_type text DEFAULT NULL, columns jsonb DEFAULT NULL,
@@ -77,19 +83,21 @@ $function$;
 COMMENT ON PROCEDURE outbox_adopt(regclass, text, text, jsonb, text[], text, text, boolean, regclass, integer, interval, interval, text, text, boolean, boolean, boolean) IS
   'Forwards the inserts of an existing table to an outbox, starting with its waiting rows. It inspects the table and rehearses first, and refuses with a question where the table leaves doubt; dry_run stops after that. waiting is an SQL condition for the rows to send, and order_by lists the columns that order existing rows. send_updates says whether an update of a waiting row is an event. send_early accepts that scheduled rows are sent at once. aggregate_type and event_type are constants for a table without such columns. publication_name defaults to the table''s only publication. The waiting rows and sample_rows others must be valid events. Writers wait at most max_pause behind each attempt to lock the table, and each of the three locks is retried for `timeout`. The caller must also be a member of the table''s owner. It commits, so CALL it outside a transaction block. Call it again to resume, or to change the mapping; omitted arguments keep their values. Several tables can share an outbox.';
 
--- Rehearses an adoption for outbox_adopt, to find what would fail later, and rolls its changes back. Returns the adoption's
--- settings, which the rehearsal can change.
+-- Rehearses an adoption for outbox_adopt, to find what would fail later, and rolls its changes back. To roll back a block
+-- of statements, the function raises and catches the private SQLSTATE OB001. It returns the adoption's settings, because
+-- step 3 below can change them.
 --
--- 1. It checks that up to sample_rows existing rows are valid events. It takes these rows from the last pages of the table,
---    because those pages usually hold the newest rows.
--- 2. It checks that the events that are still unsent are valid, and warns if their order is uncertain.
--- 3. Unless the triggers are already active, it tests them with a trial row. The trial can show that marking a row fails,
---    and the adoption then continues without marking. Without marking, other rules decide which unique indexes of the table
---    are a problem, so the function repeats the checks of those indexes.
+-- 1. The function checks that up to sample_rows existing rows are valid events. It takes these rows from the last pages of
+--    the table, because those pages usually hold the newest rows.
+-- 2. It checks that the events which the previous relay has not published are valid, and warns if their order is uncertain.
+-- 3. Unless the forwarding triggers are already active, it tests them by inserting a trial row. If marking the trial row
+--    fails, the function turns marking off in the settings. Forwarded rows will then still look unpublished. They would
+--    therefore stay in a unique index on the unpublished rows, and could conflict with later inserts. So after turning
+--    marking off, the function checks the table's unique indexes again.
 -- 4. It reports in a notice how many rows will be sent and skipped.
 --
--- For a finished adoption, only step 1 runs. Nothing runs in the state "draining", in which the unsent events have already
--- been checked and queued. The function rolls a block back by raising and catching the private SQLSTATE OB001.
+-- If the adoption has already finished, only step 1 runs. If it has reached the step "drain" of outbox_adopt (the state
+-- "draining"), this function does nothing, because the unpublished events have already been checked and queued.
 CREATE FUNCTION outbox_try_adoption(INOUT adoption outbox_adoptions, sample_rows integer, max_pause interval, timeout interval)
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

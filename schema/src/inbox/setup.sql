@@ -1,5 +1,5 @@
--- Fails the installation unless the database's encoding is UTF8. The consumer looks up the key of every Kafka record in the
--- database. In another encoding, that query would fail for a key that the encoding cannot represent.
+-- Fails the installation unless the database's encoding is UTF8. The consumer queries the database with the key of every
+-- Kafka record. With another encoding, that query would fail if the encoding could not represent the key.
 DO $block$
 BEGIN
   IF pg_catalog.getdatabaseencoding() <> 'UTF8' THEN

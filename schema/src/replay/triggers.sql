@@ -1,5 +1,6 @@
--- Runs outbox_replay_unmarked when a transaction commits that has added entries to outbox_unmarked. Those entries name the
--- outbox rows whose published_at the transaction has set to NULL. The trigger is deferred, so that all those rows can be
--- published again together, in the order of the column "position".
+-- Publishes outbox rows again after a transaction has set their published_at to NULL. Each such row gets an entry in the
+-- table outbox_unmarked. The entry fires this trigger, whose function outbox_replay_unmarked has the rows published again.
+-- The trigger is deferred until the commit, so that the function can handle all rows of the transaction together, in the
+-- order of the column "position".
 CREATE CONSTRAINT TRIGGER outbox_replay AFTER INSERT ON outbox_home.outbox_unmarked
 DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION outbox_home.outbox_replay_unmarked();

@@ -1,18 +1,22 @@
 -- Computes the rows of the view outbox_status, one for each registered outbox. The comments on that view describe the
 -- columns. For each outbox, the function does the following:
 --
--- 1. It finds the first problem, and counts the fallback rows.
--- 2. It counts the events that the polling relay has parked. For a polled outbox, the same statement also finds the oldest
---    unpublished row that is not parked, whose age shows whether the relay is late. An operator may be releasing a parked
---    event for a retry at that moment. One statement has one snapshot, so that event counts either as parked or as late,
---    but never as both.
+-- 1. It looks for problems, such as a missing slot, and reports the first one that it finds. It also counts the fallback
+--    rows.
+-- 2. It counts the events that the polling relay has parked. For a polled outbox, it also finds the oldest unpublished row
+--    that is not parked. The age of that row shows whether the relay is late.
 -- 3. For an outbox that is not polled, it uses the heartbeats to find the time up to which the slowest shard has delivered
 --    events.
--- 4. It adds the parked, held and spilled events of the CDC relay, which are in outbox_held.
+-- 4. It includes the parked, held and spilled events of the CDC relay, which are in outbox_held.
 -- 5. It converts the times to ages, and appends the affected period to the text of a possible gap.
 --
--- The variable waiting_since is the time since which any event may have been waiting. relayed_until is the same time
--- without the parked events. Neither variable includes the fallback rows.
+-- Step 2 uses a single statement, so that both of its results come from one snapshot. Suppose that an operator is releasing
+-- a parked event for a retry at that moment. With two statements, the first could count the event as parked, and the second
+-- could then report the same event as late.
+--
+-- Two variables hold the start of the longest wait. Neither of them considers the fallback rows.
+-- - waiting_since is the earliest time since which an undelivered event may have been waiting, even a parked event.
+-- - relayed_until is computed in the same way, but ignores the parked events.
 CREATE FUNCTION outbox_read_status() RETURNS TABLE(outbox_table text, relay text, slot_name text, publication_name text, shards integer, messages boolean, max_event_age interval, fallback_rows bigint, problem text, possible_gap text, possible_gap_at timestamptz, slots text[], relay_delay interval, heartbeat_age interval, fallback_age interval, parked_events bigint, parked_event_id uuid, parked_reason text, publish_errors bigint, last_publish_error text, last_publish_error_at timestamptz, quarantined_events bigint, problem_code text, fallback_rows_estimated boolean, parked_events_estimated boolean, unfinished_check text)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET jit = off

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * trace, and the record would lose its link to the writer's trace.
  *
  * <p>The alternative, which the embedded relay uses, is to restore the original header after
- * OpenTelemetry has replaced it. That is not done here, because it would need a {@code
+ * OpenTelemetry has replaced it. The Connect task does not use that approach, because it would need a {@code
  * producer.override} setting in the connector's configuration.
  *
  * <p>This class calls OpenTelemetry by reflection, because the current context belongs to the

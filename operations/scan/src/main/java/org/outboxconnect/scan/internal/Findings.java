@@ -53,11 +53,9 @@ final class Findings {
   private final Set<Place> hooks = new LinkedHashSet<>();
 
   /**
-   * Creates an instance without findings. The function {@code notices} takes a routine (a method or
-   * function), and returns the places for which the report adds a caution. The places are in that
-   * routine or in the code that it calls. Each is either a send in an exception handler, or a
-   * callback that is attached to a send. Both kinds behave differently once the send goes through
-   * the outbox.
+   * Creates an instance without findings.
+   *
+   * <p>Two kinds of code behave differently once a send goes through the outbox: a send in an exception handler, and a callback that is attached to a send. The report warns about both (see {@link #caution}). The argument {@code notices} finds such code. It takes a routine, which is a scanned method or function, and searches that routine and the code that the routine calls.
    */
   Findings(Settings settings, Transactions transactions, Function<Routine, Set<Place>> notices) {
     this.notices = notices;

@@ -78,9 +78,7 @@ final class Diagnosis {
   final boolean hasChangedPublication;
 
   /**
-   * The number of unpublished rows that no connector will send unless they are resent. These are
-   * the missed rows, which the slot may never have seen. Fallback rows count too if the relay may
-   * be Debezium's {@code PostgresConnector}, which does not publish them.
+   * The number of unpublished rows that will not reach Kafka unless the recovery resends them. The number includes the missed rows, whose inserts the slot may never have seen. If the relay may be Debezium's {@code PostgresConnector}, the number also includes the fallback rows, because that connector does not publish them.
    */
   final long strandedRows;
 
@@ -133,11 +131,9 @@ final class Diagnosis {
   }
 
   /**
-   * Counts the unpublished rows that may have to be resent after a repair. The table {@code
-   * outbox_marks} records which rows the slot has seen, but a repair of the slot or the publication
-   * can invalidate that record. Any unpublished row may then have been missed. The count omits the
-   * events in {@code outbox_held}, which the relay sends from that table. It also omits fallback
-   * rows, unless the relay may be Debezium's {@code PostgresConnector}.
+   * Counts the unpublished rows that may have to be resent after a repair. Normally, the table {@code outbox_marks} shows which rows the slot has seen. After a repair of the slot or the publication, that information can be wrong, so any unpublished row may have been missed.
+ *
+ * <p>The count omits the rows that the relay reads from a table instead of the slot. These are the events in {@code outbox_held} and the fallback rows. However, fallback rows are counted if the relay may be Debezium's {@code PostgresConnector}, which does not publish them.
    */
   long unpublishedRows() throws SQLException {
     return database.number(
@@ -180,11 +176,9 @@ final class Diagnosis {
 
   /**
    * Adds a reason to {@link #gaps} if the server was promoted, restored or upgraded, or if the
-   * publication was dropped. The recovery assumes that each gap in that map starts after the last
-   * heartbeat that Kafka has acknowledged. That assumption does not hold for a publication that was
-   * changed but still exists. Such a publication can deliver heartbeats while it omits events, so
-   * its gap can start earlier. That case is therefore reported through {@link
-   * #hasChangedPublication} instead of the map.
+   * publication was dropped.
+   *
+   * <p>A publication that was changed but still exists can also cause a gap, but this method does not add it. For each entry of {@link #gaps}, the recovery assumes that events can be missing only after the last heartbeat that Kafka has acknowledged. A changed publication can keep delivering heartbeats while it omits events, so events from before that heartbeat can be missing too. {@link #hasChangedPublication} reports such a publication instead.
    */
   private void checkHistory() throws SQLException {
     for (String slot : database.query(SERVER_CHANGED, row -> row.getString(1), outbox.table())) {
@@ -243,10 +237,7 @@ final class Diagnosis {
     if (offset.isBeyondWal) {
       noteOffset(connector, "its offset %s is beyond the end of the WAL".formatted(offset.lsn));
     } else if (offset.isBehindSlot && faults.isEmpty() && traces.contains("no longer available")) {
-      // An offset that is behind the slot counts as wrong only if the connector has failed because
-      // of it, with the error "no longer available". The positions alone prove nothing. In normal
-      // operation, the slot also moves ahead of the stored offset while the connector drops records
-      // instead of sending them.
+      // A healthy connector's stored offset can be behind the slot too. While the connector drops records instead of sending them, the slot advances but the stored offset does not. An offset that is behind the slot therefore counts as wrong only if the connector has also failed with the error "no longer available".
       noteOffset(connector, "its slot has moved past its offset " + offset.lsn);
     }
   }

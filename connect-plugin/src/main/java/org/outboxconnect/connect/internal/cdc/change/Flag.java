@@ -4,8 +4,7 @@ import org.apache.kafka.connect.source.SourceRecord;
 
 /**
  * A flag, which is a row of the table {@code outbox_fallback}. A flag marks a row of an outbox
- * table as a fallback row. The relay must read such a row from the outbox table, because it is
- * possible that no slot can deliver the row's insert.
+ * table as a fallback row. The insert of a fallback row may never arrive through a slot, so the relay must read the row from the outbox table.
  */
 public record Flag(Table table, long lsn, long position, String id) {
 
@@ -26,8 +25,7 @@ public record Flag(Table table, long lsn, long position, String id) {
   }
 
   /**
-   * The record of a fallback row. The row's flag is deleted once Kafka has acknowledged the record,
-   * or the event has been stored as a held event.
+   * The Kafka Connect record of a fallback row, together with the row's flag. The flag is deleted once Kafka has acknowledged the record, or once the relay has stored the event in {@code outbox_held} to send it later.
    */
   public static final class FlaggedRecord extends SourceRecord {
     public final Flag flag;

@@ -6,14 +6,14 @@ import java.util.Map;
  * A server's state apart from its slots. Each part is read separately, so one failure does not
  * affect the others.
  *
- * @param identity which server it is
+ * @param identity the values that identify the server
  * @param settings its settings
  * @param checkpoint its last checkpoint
  * @param writers the open transactions that have a transaction ID
  * @param prepared prepared transactions
  * @param statistics decoding statistics by slot
  * @param archiver the WAL archiver's statistics
- * @param walDirectory size of its WAL
+ * @param walDirectory the size of the server's WAL
  * @param lacksStandbys whether commits wait, because too few synchronous standbys confirm them
  * @param copiesBytes the size of the safety copies in the polled database
  */

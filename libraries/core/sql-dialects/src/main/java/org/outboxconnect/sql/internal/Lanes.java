@@ -34,8 +34,7 @@ public record Lanes(Table outbox) {
   }
 
   /**
-   * Clears {@code held} on published events, because the flag would hide such an event from the
-   * relay if a replay made the event unpublished again. Returns the number of rows changed.
+   * Clears the column {@code held} of published events, and returns the number of rows changed. An operator can have an event published again, which resets its {@code published_at} to NULL. If {@code held} were still set, the event would then be in a lane of held events, and the relay would skip it.
    */
   public int clearStaleFlags(Sql sql) throws SQLException {
     String stale =

@@ -9,10 +9,9 @@ import org.springframework.transaction.IllegalTransactionStateException;
 /**
  * Keeps an application statement from running in the wrong database of a routing data source.
  * Behind a {@code LazyConnectionDataSourceProxy}, the first statement selects the database for the
- * whole transaction, even if that statement writes an event. So if a transaction begins by
- * publishing an event, this guard checks the application's first statement. It refuses that
- * statement if the routing data source would select another database for it than it did for the
- * event.
+ * whole transaction, even if that statement writes an event.
+ *
+ * <p>Suppose that a transaction begins by publishing an event while the routing data source selects database A. The application then switches the data source to database B, and runs its first statement. That statement would run in A, although it is meant for B. This guard therefore refuses the application's first statement if the data source selects a different database than it did for the event.
  */
 final class RouteGuard {
 
