@@ -1,14 +1,17 @@
 -- Converts existing rows of an adopted table (see outbox_adopt) to events, and adds the events to outbox_adoption_queue.
 -- Returns the number of rows that it has read. outbox_queue_backlog, outbox_queue_held and outbox_try_adoption call it.
 --
--- While outbox_adopt runs, the trigger on the adopted table adds the events of new inserts to the same queue. This function
--- gives its events a negative queue_order, so that they are sent before all events from the trigger. An event that is
+-- outbox_adoption_queue holds the table's events until outbox_adopt moves them to the outbox, sorted by queue_order. While
+-- outbox_adopt runs, the trigger on the adopted table adds the events of new inserts to the same queue. The existing rows
+-- have to be sent before those new events, so this function gives its events a negative queue_order. An event that is
 -- already in the queue is not queued a second time.
 --
--- - "source" is the part of a query after FROM. It selects the rows in their order, with the alias "new".
--- - "hint" is the hint of the error with which the adoption is refused if a row is not a valid event.
--- - "is_update" is an SQL condition that is true for a row that represents an update. The event of such a row gets a new
---   UUID.
+-- - "source" is the part of a query after FROM. It selects the rows in the order in which they are to be sent, and gives
+--   them the alias "new".
+-- - "hint" is advice for the operator. If a row cannot be converted to a valid event, for example because its payload is
+--   not JSON, the function refuses the adoption with an error that has this hint.
+-- - "is_update" is an SQL condition that is true for a row that stems from an UPDATE of the adopted table instead of an
+--   INSERT. The event of such a row gets a new UUID.
 CREATE FUNCTION outbox_queue_rows(adoption outbox_adoptions, source text, hint text, is_update text DEFAULT 'false') RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

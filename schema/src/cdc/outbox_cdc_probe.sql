@@ -4,14 +4,17 @@
 -- The result "probe" is the ID of the row. If the table accepts no probe, "refusal" gives the reason instead. Both are NULL
 -- if a later attempt may succeed, for example because the table was locked.
 --
--- 1. The function writes nothing if the slot does not serve this outbox, or if the slot has a known fault. The exception is
---    an earlier lost probe, because a new probe has to show whether that fault has ended.
--- 2. It refuses if the table or one of its partitions has a rule, or a trigger for INSERT or DELETE other than
---    outbox_notify. Such triggers and rules would run for the probe, and could pass it on as an event. In
+-- 1. The function writes nothing if the slot is not registered for this outbox, or if outbox_slot_check reports a fault of
+--    the slot. The one exception is the fault probe_lost, which means that an earlier probe did not arrive. The function
+--    then does write a probe, because its arrival would show that the fault has ended.
+-- 2. The function returns a refusal if the table or one of its partitions has a rule, or has a trigger for INSERT or DELETE
+--    other than outbox_notify. Such triggers and rules would run for the probe, and could pass it on as an event. In
 --    pg_trigger.tgtype, the bit with the value 4 stands for INSERT, and the bit with the value 8 for DELETE.
--- 3. It inserts the probe with an aggregate ID that belongs to the slot's shard. The column "position" is 0 instead of the
---    next value of the outbox's sequence. The connector writes a probe when that sequence has moved and no rows have
---    arrived, so a probe that moved the sequence would cause another probe.
+-- 3. The function inserts the probe with an aggregate ID that belongs to the slot's shard.
+--
+-- An ordinary insert takes the column "position" from the outbox's sequence. The connector writes a probe when it sees that
+-- this sequence has advanced although no rows have arrived. If a probe advanced the sequence too, it would cause another
+-- probe. The probe therefore gets the position 0.
 CREATE FUNCTION outbox_cdc_probe(slot text, outbox regclass, OUT probe uuid, OUT refusal text)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,10 +1,13 @@
--- Records in outbox_copying how far outboxctl spill has secured the events of a slot. An event is secured when it has been
--- moved out of the slot into a table, or has a safety copy. The function returns the stored value of "copied", from which a
--- later run of the command continues.
--- - "copied" is the LSN before which every committed transaction has been copied. NULL keeps the stored value.
+-- Records in outbox_copying how far outboxctl spill has secured the events of a slot. The command secures an event either
+-- by moving it out of the slot into a table, or by storing a safety copy of it. The function returns the stored value of
+-- "copied", so that a later run of the command can continue from that LSN.
+--
+-- - "copied" is the LSN before which the events of every committed transaction have been copied. NULL keeps the stored
+--   value.
 -- - "spilled" is the time before which every event has been moved or copied. NULL keeps the stored value.
--- - "forces_copies" makes writers store safety copies until Kafka acknowledges something newer. The recorded start,
---   forced_at, lies one second ahead, because a writer caches its decision about copies for that long.
+-- - "forces_copies", if true, makes writers store a safety copy of each new event from the time forced_at on. They stop
+--   when Kafka has acknowledged every record up to a later time than forced_at. A writer caches its decision about copies
+--   for one second, so it may not start to copy at once. The function therefore sets forced_at one second into the future.
 CREATE FUNCTION outbox_cdc_secured(slot text, copied pg_lsn, spilled timestamptz, forces_copies boolean) RETURNS pg_lsn
 LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,9 +1,13 @@
--- Adds a slot to outbox_copying, the table with each slot's state for safety copies, unless the slot is already there. The
--- functions that handle heartbeats, spills and the restoring of copies call it before they use that row.
+-- Adds a row for a slot to outbox_copying, unless the slot already has one. That table holds each slot's state for safety
+-- copies. The functions that handle heartbeats, spills and the restoring of copies call this function before they use the
+-- row.
 --
--- The column read_from is the LSN since which the slot has skipped no WAL, and normally starts at 0/0. If safety copies
--- exist before the slot is added, they were made for another slot, and this slot cannot be assumed to deliver their events.
--- read_from is then NULL, which means that the LSN is not known yet.
+-- The column read_from is the LSN since which the slot has skipped no WAL. The slot delivers the events after that LSN, so
+-- only the safety copies before that LSN have to be restored. The initial value depends on whether copies already exist:
+--
+-- - If there are no copies, read_from starts at 0/0.
+-- - If there are copies, they were made for another slot, and this slot cannot be assumed to deliver their events.
+--   read_from then starts as NULL, which means that the LSN is unknown until a connector has started to read the slot.
 CREATE FUNCTION outbox_track_copies(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

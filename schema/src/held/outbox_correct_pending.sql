@@ -1,15 +1,19 @@
 -- Corrects a batch of undelivered events, and releases them to be sent. outboxctl selects the events from the result of
--- outbox_pending_events, and passes all batches in one transaction. is_last is true for the last batch. The arrays have one
--- element for each event. event_ids and lsns identify the events, and new_types and new_ids are the new aggregate types and
--- aggregate IDs. A NULL in one of the new_ arrays leaves that column of the event unchanged.
+-- outbox_pending_events, and passes all batches in one transaction. is_last is true for the last batch.
 --
--- 1. It corrects the events in outbox_held. An event keeps its place, which is its sequence number in that table. It also
---    keeps its aggregate_hash, so it stays in order with the events of its original aggregate. The conditions of this
---    UPDATE, except for the one on event_id, are wrapped in IS TRUE. The planner can then use only the index on event_id,
---    whatever the statistics say.
--- 2. It records the original events in outbox_held_discards. The slot can send ("repeat") an original again, and this entry
---    keeps the original from being published.
--- 3. It corrects the unpublished rows in the outbox table.
+-- The arrays have one element for each event. event_ids and lsns identify the events. The arrays whose names start with
+-- new_ hold the corrected values: new_types has the aggregate types, and new_ids has the aggregate IDs. A NULL in one of
+-- these arrays leaves that column of the event unchanged.
+--
+-- The function works in four steps:
+--
+-- 1. It corrects the events that are stored in outbox_held. The relay sends the events with the same aggregate_hash in the
+--    order of the column "place". The UPDATE changes neither column, so an event stays in order with the events of its
+--    original aggregate, even if its aggregate type or ID is corrected. All conditions of the UPDATE except the one on
+--    event_id are wrapped in IS TRUE. The planner can then use only the index on event_id, whatever the statistics say.
+-- 2. It lists the events from step 1 in outbox_held_discards. The slot can deliver ("repeat") the uncorrected version of an
+--    event again, for example after a restart of the relay. The entry makes the relay omit that version.
+-- 3. It corrects the events that are unpublished rows of the outbox table.
 -- 4. It calls outbox_resume_repaired, which makes the relays pick up the changes after the last batch.
 CREATE FUNCTION outbox_correct_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean,
   new_types text[], new_ids text[], new_event_types text[], new_payloads jsonb[], new_headers jsonb[]) RETURNS void

@@ -1,6 +1,7 @@
 -- Drops the functions inbox_installed_version and inbox_installed_objects if an earlier installation has left them behind.
 -- The uninstall script of release 0.6.0 and earlier does not know these functions, so it does not remove them. The block
--- recognizes the leftover by the text that the migration V8 gave to the body of inbox_installed_version.
+-- drops the functions only if the body of inbox_installed_version contains the text "SELECT 8 -- of Outbox Connect". The
+-- migration V8 put that text there, so the text identifies the function as ours.
 DO $block$
 BEGIN
   IF EXISTS (
@@ -21,8 +22,8 @@ CREATE TABLE inbox (
 
   CONSTRAINT inbox_pkey PRIMARY KEY (consumer, message_id),
   CONSTRAINT inbox_consumer_not_blank CHECK (consumer COLLATE "C" ~ '[^[:space:]]')
--- Vacuum must not truncate the empty pages at the end of the table. Truncation takes an exclusive lock, and a standby
--- cancels queries to replay that lock.
+-- Vacuum must not truncate the empty pages at the end of the table. Truncation takes an exclusive lock. A standby has to
+-- take the same lock when it replays the WAL, and cancels the queries that are in the way.
 ) WITH (vacuum_truncate = off, toast.vacuum_truncate = off);
 
 -- Lets pruning, the job that deletes the inbox's expired rows, find those rows by their age. This is a B-tree index,
@@ -94,7 +95,7 @@ COMMENT ON COLUMN inbox_attempt.error IS
 --
 -- - message_key is the key of the Kafka record. If the consumer is configured to keep the order of each key, later records
 --   with the same key become dead letters too, with the reason "waits".
--- - message_id is the record's event ID, or NULL if the record has no valid ID.
+-- - message_id is the record's event ID, or NULL if that ID is missing or is not a UUID.
 -- - key_hash stands in for message_key in the index inbox_parked_key, because a long key would not fit in an index entry.
 -- - retry requests a redrive. An operator sets the column to "requested". The consumer sets it to "running" before its
 --   attempt, and to NULL afterwards.

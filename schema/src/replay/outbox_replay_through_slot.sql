@@ -1,14 +1,17 @@
--- Replays outbox rows under CDC, which means that it makes the relay publish them again, and returns their number.
--- outbox_replay_step and outbox_replay_unmarked call it. "ids" and "times" hold the ID and the created_at of each row, and
--- "added" holds the headers to add, such as outboxReplayId.
+-- Makes the CDC relay publish the given outbox rows again, which is called a replay. Returns the number of rows.
+-- outbox_replay_step and outbox_replay_unmarked call it. "ids" and "times" hold the ID and the created_at of each row.
+-- "added" holds the headers that mark an event as replayed, such as outboxReplayId.
 --
--- The slot delivers only inserts, so the function works as follows:
--- 1. It deletes the rows and inserts them again with the added headers, in one statement. The INSERT sorts the deleted rows
---    by "position". That sort has to read all its input first, so all rows are deleted before the first is reinserted. A
---    row that is too large for the added headers is reinserted without them.
--- 2. It restores the original headers with an UPDATE, and fails if the UPDATE does not find every row.
+-- The relay publishes only the inserts that it reads from the slot, so each row has to be inserted again:
+-- 1. One statement deletes the rows, and reinserts them with the added headers. The INSERT sorts the deleted rows by
+--    "position". That sort has to read all its input first, so all rows are deleted before the first is reinserted. The
+--    outbox limits the size of a row's headers. A row without enough room below that limit (see outbox_replay_fits) is
+--    reinserted without the added headers.
+-- 2. An UPDATE gives the rows their original headers back. The relay still publishes the added headers, because it reads
+--    the insert from the WAL. The function fails if the UPDATE does not find every row.
 --
--- Other transactions see no change, and every version of the connector sends the events with their original IDs.
+-- The rows end up as they were, so other transactions see no change. The relay reads ordinary inserts with the original
+-- event IDs, so the replay works with every version of the connector.
 CREATE FUNCTION outbox_replay_through_slot(outbox regclass, ids uuid[], times timestamptz[], added jsonb) RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

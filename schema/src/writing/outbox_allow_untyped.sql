@@ -1,14 +1,15 @@
--- Adds an overload with six text arguments to each write function of an outbox. The overload converts its arguments and
--- calls the row form, which is the overload that writes one event. The outbox's owner calls outbox_allow_untyped if an
--- application cannot cast the arguments of its calls.
+-- Adds an overload with six text arguments to each write function of an outbox. The outbox's owner calls
+-- outbox_allow_untyped if an application cannot cast the arguments of its calls.
 --
--- Without the text overload, a call with six untyped arguments is ambiguous. It fits the row form and the array form, which
--- writes several events, equally well. The only overload that PostgreSQL prefers to both forms is one with six text
--- arguments.
+-- A write function has a "row form", which writes one event, and an "array form", which writes several events. A call with
+-- six untyped arguments fits both forms equally well, so PostgreSQL rejects the call as ambiguous. The only overload that
+-- PostgreSQL prefers to both forms is one with six text arguments. This text overload converts its arguments and calls the
+-- row form.
 --
--- The text overload has a drawback, so it is created only on request. PostgreSQL also chooses it if a call gives a type for
--- just one of the first three arguments. A driver then infers the type text for the last three arguments, and cannot pass a
--- JSON object or a UUID for them.
+-- The text overload is created only on request, because it can break calls that work without it. Suppose that a call gives
+-- a type for just one of the first three arguments, and none for the payload, the headers and the event ID. PostgreSQL
+-- chooses the text overload for this call too, and so infers the type text for the last three arguments. A driver that
+-- encodes each value by its inferred type can then pass only strings for them, and not a JSON object or a UUID.
 --
 -- The parameters of the text overload have no names, so that a call in named notation (payload => ...) never resolves to
 -- it.

@@ -2,23 +2,28 @@
 -- reads the insert from the WAL, so the table stays empty. outbox_generate_writers calls this function, and "parts" has the
 -- values for the {{placeholders}}.
 --
--- The statements have three branches:
+-- The statements form one IF with three branches. Each branch inserts the rows and deletes them again:
 --
--- 1. The first branch (with_copies) also stores a safety copy of each event. It runs if the preceding check of the slots
---    has decided that copies are needed, and has set the PostgreSQL setting named by copy_setting to true. The branch's
---    text ends in ELS, which forms ELSIF with the IF that follows it.
--- 2. Under SERIALIZABLE, the rows are deleted by ctid. Deleting by ID would take a predicate lock on a page of the primary
---    key's index, which makes concurrent writers fail with serialization errors.
--- 3. At other isolation levels, the rows are deleted by ID. A delete through the index lets PostgreSQL prune the dead rows
---    from the table's page, so that the next insert can reuse the space.
+-- 1. The first branch (with_copies) also stores a safety copy of each event. Before these statements, the write function
+--    checks the slots and decides whether copies are needed. It stores that decision in the PostgreSQL setting that
+--    copy_setting names, and the branch runs if that setting is true. The branch is omitted if the outbox never stores
+--    copies. Its text therefore ends in ELS, which turns the IF of the second branch into ELSIF.
+-- 2. The second branch runs under SERIALIZABLE, and deletes the rows by ctid. Deleting by ID would take a predicate lock on
+--    a page of the primary key's index, which makes concurrent writers fail with serialization errors.
+-- 3. The third branch runs at the other isolation levels, and deletes the rows by ID. A delete through the index lets
+--    PostgreSQL prune the dead rows from the table's page, so that the next insert can reuse the space.
 --
--- After each branch, the statements fail unless one row was deleted for each event, because a user's trigger or rule on the
--- table can skip or change a row.
+-- A user's trigger or rule on the table can skip or change a row. After the IF, the statements therefore check that one row
+-- was deleted for each event, and fail otherwise.
 --
--- In the row form, which is the overload for one event, the first branch uses three plain statements, because they cost
--- less than one WITH query. Its variables are qualified with the block's label, "inserted", so that they cannot be confused
--- with columns that a user has added to the table. Recovery orders the copies by their LSN. The branch therefore reads the
--- copy's LSN in the RETURNING clause, before an AFTER trigger on the table can write a later event.
+-- The "row form" is the overload of the write function for a single event. Its first branch is written differently:
+--
+-- - It uses three plain statements, because they cost less than one WITH query.
+-- - Its variables are qualified with the block's label, "inserted", so that they cannot be confused with columns that a
+--   user has added to the table.
+-- - It reads the copy's LSN in the RETURNING clause of the INSERT, before any AFTER trigger on the table runs. Such a
+--   trigger can write a second event. If the LSN were read after the trigger, the second event's copy could have the lower
+--   LSN. Copies are restored in the order of their LSNs, so the two events would then be restored in the wrong order.
 --
 -- The generated write function turns sequential scans off, because the planner would otherwise choose a sequential scan to
 -- delete from a table that it considers empty. See

@@ -9,7 +9,7 @@ import org.outboxconnect.monitor.status.Finding;
  *
  * @param reason why it is sent
  * @param finding what is wrong; for a resolved alert, its last finding
- * @param since the time of the first poll with a finding
+ * @param since the time of the first poll that had a finding for this alert
  * @param at the time of the poll that has caused this notification
  */
 record AlertMessage(Reason reason, Finding finding, Instant since, Instant at) {

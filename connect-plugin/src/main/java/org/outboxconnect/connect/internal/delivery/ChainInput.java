@@ -4,10 +4,9 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a copy of the last record that Connect has taken, so that changes which the SMTs make to
- * that record can be undone. The original is needed to diagnose or park a record that has failed.
- * One copy is enough, because only the last record is ever diagnosed or parked: the task sends no
- * later record while it waits for the outcome of an event that Kafka may refuse.
+ * Keeps a copy of the last record that Connect has taken from the task to pass to the SMTs. Some SMTs modify their input. If the record then fails, the task needs the unmodified record to diagnose or park it, so this class undoes the modifications from the copy.
+ *
+ * <p>When the task sends an event that Kafka may refuse, it sends no later record until the outcome is known. The record to diagnose or park is therefore always the last one, and one copy is enough.
  */
 final class ChainInput {
 

@@ -5,8 +5,8 @@ import static java.util.Objects.requireNonNull;
 /**
  * A server's position in its WAL.
  *
- * @param standby whether it is in recovery
- * @param head its end of WAL, from which a slot's retained WAL is measured
+ * @param standby whether the server is in recovery
+ * @param head the end of the server's WAL. The WAL that a slot retains is measured up to this LSN.
  * @param decodable the LSN up to which decoding is possible; it excludes WAL that a standby has
  *     received but not replayed
  */

@@ -74,9 +74,7 @@ class Tables implements Definition {
   }
 
   /**
-   * The definitions of an outbox's tables. The state has a table of its own, because the relays
-   * update it frequently to renew their claim to their buckets. In the events table, those updates
-   * would appear in the table's DynamoDB stream.
+   * Returns the definitions of an outbox's events table and state table. The relays update their shared state frequently, because each relay has to keep renewing its ownership of its buckets. If the state were stored in the events table, all those updates would appear in that table's DynamoDB stream. The state therefore has a table of its own.
    */
   static List<CreateTableRequest> outbox(String name) {
     GlobalSecondaryIndex pending =
@@ -220,9 +218,7 @@ class Tables implements Definition {
           "Table [%s] has another key, or lacks its index".formatted(name),
           "choose another prefix in the URL, or compare it with outboxctl install --print-sql");
     }
-    // Check that the table belongs to Outbox Connect. For the events table, the index that was
-    // checked above proves that. The state table and the inbox have no index, and many tables of an
-    // application have the same key schema. So for these two, check a sample of the items.
+    // Check that the table belongs to Outbox Connect. The events table is recognized by its index, which was checked above. The state table and the inbox have no index, and a table of the application could easily have the same key schema as they do. These two tables are therefore recognized by a sample of their items.
     boolean isReadable =
         table.tableStatus() != TableStatus.CREATING && table.tableStatus() != TableStatus.DELETING;
     if (!wanted.hasGlobalSecondaryIndexes()

@@ -10,8 +10,7 @@ import org.outboxconnect.relay.store.StoreSession.Query;
 import org.outboxconnect.sql.internal.Sql;
 
 /**
- * Chooses the next events in an outbox that lacks the indexed column {@code lane}, which {@link
- * LaneScan} needs. Each read pages through the unpublished rows, starting with the oldest.
+ * Chooses the next events to publish by paging through the unpublished rows, always starting with the oldest. This scan is for an outbox on which {@link LaneScan} cannot be used, because the table lacks the indexed column {@code lane}.
  */
 record TableScan(EventColumns columns) implements Scan {
 
@@ -21,11 +20,10 @@ record TableScan(EventColumns columns) implements Scan {
 
   /**
    * Finds the next events. A <i>pass</i> reads the unpublished rows with one query for each page.
-   * If the first pass needs several pages, this method makes a second pass, for the following
-   * reason. If a transaction commits between the queries for two pages, the first pass misses those
-   * of its events that belong on the pages already read, and sees only its later events. A second
-   * pass sees the earlier events too. The method therefore returns only the leading events on which
-   * both passes agree, because no event is missing among them.
+   *
+   * <p>A pass over several pages can miss an event. Suppose that a transaction writes the event A, which belongs on page 1, and the event B, which belongs on page 2. The transaction commits after the query for page 1, but before the query for page 2. The pass then sees B without A, so B would be published first.
+ *
+ * <p>If the first pass needs several pages, this method therefore makes a second pass, which sees A too. The method compares the two results, and returns only the events before the first difference. No event is missing among those.
    */
   @Override
   public Found next(Sql sql, Query query, int wanted, long cursor) throws SQLException {

@@ -27,8 +27,7 @@ public final class InvalidHeadersException extends RuntimeException {
   }
 
   /**
-   * What is wrong with the column, as words such as "is NULL" that follow the column's name in a
-   * message.
+   * What is wrong with the column. The text is phrased to follow the column's name in a message, for example "is NULL".
    */
   public String finding() {
     return finding;

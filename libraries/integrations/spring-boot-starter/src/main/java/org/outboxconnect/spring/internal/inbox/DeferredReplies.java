@@ -19,11 +19,11 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Sends the reply of a {@code @SendTo} method after the inbox transaction has committed. That is
- * the transaction that records the event in the inbox and in which the listener runs. Spring Kafka
- * would send the reply as soon as the method returns. An ordinary listener's transaction has
- * committed by then, but the inbox transaction is still open, so the reply has to be deferred. A
- * reply to a topic that {@code outbox.kafka.topics} lists is not deferred, because it is written to
+ * Defers the reply of a {@code @SendTo} listener until the inbox transaction has committed. The <i>inbox transaction</i> is the database transaction that records the consumed event in the inbox. The listener runs inside that transaction.
+ *
+ * <p>Spring Kafka sends a reply as soon as the listener method returns. For a listener without an inbox, the listener's transaction has committed by then. The inbox transaction, however, is still open and can still roll back.
+ *
+ * <p>A reply to a topic that {@code outbox.kafka.topics} lists is not deferred, because it is written to
  * the outbox in the inbox transaction.
  */
 final class DeferredReplies implements MethodInterceptor {
