@@ -1,6 +1,7 @@
 -- Returns the unique indexes and exclusion constraints of an adopted table and of its partitions. The checks of
 -- outbox_adopt use them to judge whether the table's IDs are unique, whether a writer could upsert, and whether rows can
--- safely be marked. To "mark" a row is to set the marker, which is the table's own column for published rows.
+-- safely be marked. The marker is the column in which the adopted table records that a row is published. To "mark" a row is
+-- to set that column.
 --
 -- Each result row describes one index:
 -- - keys: the names of the index's key columns.

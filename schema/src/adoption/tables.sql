@@ -4,27 +4,33 @@
 -- is published.
 --
 -- These columns need an explanation:
--- - id: Its first eight characters are part of the name of the generated trigger function. If a row's ID is not a UUID,
---   that ID is hashed together with this value (the namespace) to derive the event's UUID.
--- - backlog: The events that the previous relay had not published were in the "table", or in the "slot" named in slot_name.
---   "none" means that no existing row was to be sent.
+-- - id: The adoption's ID. Its first eight characters are part of the name of the generated trigger function. It is also
+--   the namespace of derived UUIDs: if a row of the adopted table has an ID that is not a UUID, the event's UUID is a hash
+--   of the row's ID and the adoption's ID.
+-- - backlog: Says where the events were that the previous relay had not published: in the "table", or in the "slot" named
+--   in slot_name. "none" means that no existing row was to be sent.
 -- - state: In the state "queueing", the trigger writes new events to outbox_adoption_queue, and the backlog has yet to be
 --   queued. In "draining", the queued events are being moved to the outbox. In "done", the trigger writes directly to the
 --   outbox.
--- - source_schema and source_name: source_table is an OID. If this name belongs to a table with a different OID, that table
---   has replaced the adopted one.
+-- - source_schema and source_name: The name that the adopted table had at the last call of outbox_adopt. source_table holds
+--   only the OID. If the name later belongs to a table with a different OID, that table has replaced the adopted one.
 -- - waiting: The user's SQL condition for the rows to send. If it is NULL, the adoption sends the existing rows whose
---   marker is not set, and every later insert.
--- - order_by, send_updates and send_early: The arguments of outbox_adopt with these names.
--- - tracking: A forwarded row either gets its "marker" set, or is added to the "list" in outbox_adoption_rows. With "none",
---   nothing records which rows were forwarded.
+--   marker is not set, and every later insert. A row that is to be sent is called a waiting row.
+-- - order_by, send_updates and send_early: The arguments of outbox_adopt with these names. order_by lists the columns by
+--   which the existing rows are sorted. If send_updates is true, an update of a waiting row is sent as an event. If
+--   send_early is true, the user accepts that a row which is scheduled for later is sent at once.
+-- - tracking: Says how the adoption records that a row has been forwarded. With "marker", it sets the row's marker. With
+--   "list", it adds the row's ID to the table outbox_adoption_rows, which is called the list. With "none", it records
+--   nothing.
 -- - presumed_sent: An SQL condition for existing rows that are treated as already sent. The adoption adds them to the list
 --   without sending them, and then clears this column.
--- - has_gap: True while outbox_adopt repairs an adoption whose trigger was missing for a while. During that gap, the
---   application may have deleted a listed row and reused its ID for a new event.
+-- - has_gap: True while outbox_adopt repairs an adoption whose trigger was missing for a while. During that time, the
+--   application may have deleted a listed row and reused its ID for a new event. An ID on the list then does not prove that
+--   the current row was forwarded.
 -- - is_salted: If it is true, a derived UUID depends on the row's contents as well as its ID. A new event with a reused ID
 --   then gets a different UUID.
--- - trigger_version: 1 if the trigger was generated before migration V13 of the outbox schema, and 2 otherwise.
+-- - trigger_version: 1 if the trigger was generated before migration V13 of the outbox schema, and 2 otherwise. A trigger
+--   of version 2 must be in the state ENABLE ALWAYS; see outbox_adoption_has_triggers.
 CREATE TABLE outbox_adoptions (
   source_table     regclass NOT NULL,
   outbox_table     regclass NOT NULL,
@@ -97,10 +103,10 @@ COMMENT ON TABLE outbox_adoption_queue IS 'Private: the events of a table whose 
 -- published in the table itself. source_id is the row's ID in the adopted table. The trigger and outbox_adopt add the
 -- entries. When a row is deleted from the adopted table, the trigger deletes its entry.
 --
--- A fingerprint consists of three hashes. The first covers the row's key (the aggregate ID) and event type, the second
--- covers its creation time, and the third covers its payload. A row with a listed ID but a different fingerprint can be a
--- new event that has reused the ID. An entry whose fingerprint is NULL stands for an inserted row that was not forwarded,
--- because it did not meet the condition in outbox_adoptions.waiting.
+-- The column "fingerprint" helps to detect a reused ID: a row with a listed ID but a different fingerprint can be a new
+-- event. A fingerprint consists of three hashes. The first covers the row's key (the aggregate ID) and event type, the
+-- second covers its creation time, and the third covers its payload. An entry whose fingerprint is NULL stands for an
+-- inserted row that was not forwarded, because it did not meet the condition in outbox_adoptions.waiting.
 CREATE TABLE outbox_adoption_rows (
   adoption_id uuid NOT NULL,
   source_id   text COLLATE "C" NOT NULL,

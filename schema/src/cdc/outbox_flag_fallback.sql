@@ -1,11 +1,13 @@
--- Marks outbox rows as fallback rows, by inserting a flag for each row into outbox_fallback. The write functions call it
--- when the slot cannot deliver their events, and outbox_replay_unmarked calls it for rows that are to be published again.
--- The three arrays are parallel, and describe the rows. If "is_retained" is true, the connector marks the rows as published
--- after their delivery instead of deleting them.
+-- Marks outbox rows as fallback rows. For each of them, it inserts a row into outbox_fallback, which is called a flag. The
+-- write functions call this function when the slot cannot deliver their events, and outbox_replay_unmarked calls it for
+-- rows that are to be published again. The three arrays are parallel, and describe the outbox rows. If "is_retained" is
+-- true, the connector marks the rows as published after their delivery instead of deleting them.
 --
--- Each flag holds the LSN of the current end of the WAL. The function locks outbox_fallback before it reads that LSN. The
--- lock tells outbox_advance_flag_bookmark that a flag may be uncommitted. That function stores the LSN at which the
--- connector's search for flags starts, and must not move the start beyond an uncommitted flag.
+-- Each flag holds the LSN at which the WAL ended when the flag was written. The connector searches for flags from a stored
+-- LSN, the bookmark, which outbox_advance_flag_bookmark moves forward. If the bookmark moved beyond the LSN of a flag that
+-- is not yet committed, the connector would miss that flag. This function therefore locks outbox_fallback before it reads
+-- the end of the WAL. When outbox_advance_flag_bookmark sees the lock, it knows that a flag may be uncommitted, and does
+-- not move the bookmark beyond that flag.
 CREATE FUNCTION outbox_flag_fallback(
   outbox regclass, positions bigint[], ids uuid[], aggregate_ids text[], is_retained boolean
 ) RETURNS void

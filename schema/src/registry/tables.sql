@@ -5,11 +5,12 @@
 -- - relay is "cdc" or "polling" once a relay of that kind has registered, and "switching" once relays of both kinds have
 --   registered. relay_since is the time at which that value, or the slot, was last changed.
 -- - messages_until is infinity while the relay reads logical decoding messages. Only then does the write function
---   <table>_emit write such messages. Any other value is a deadline: the relay accepts only the messages that were
---   committed up to that time.
--- - publication_entry is the result that the function outbox_publication_entry had at the CDC relay's last check. It
---   identifies the catalog rows that put the table into its publications. A different result shows that a publication was
---   changed.
+--   <table>_emit write such messages. After the write function has stopped writing them, open transactions can still commit
+--   some. A value other than infinity is therefore a deadline: the relay accepts only the messages that were committed up
+--   to that time.
+-- - publication_entry identifies the catalog rows that put the table into its publications. The CDC relay computes the
+--   value with the function outbox_publication_entry, and stores it at each check. If the function later returns a
+--   different value, a publication has been changed.
 -- - retired_after is set while the outbox's slot is retired, which means given up on purpose. The script
 --   recovery/retire_slot.sql sets it to the last value of the outbox's column "position", and admin/3_slot.sql clears it.
 --   In between, writers keep every row in the table and flag it as a fallback row.

@@ -1,7 +1,9 @@
 -- Returns the explicit topics that the write functions of an outbox accept. An explicit topic is a topic that a writer
 -- names for an event, instead of the topic that the aggregate type selects. Each element of the result is a topic name, or
--- a pattern in which .* stands for any characters. The elements come from the lists that the relays have declared in their
--- setting explicit.topics, or that outbox_allow_topics has recorded. Users and the relays call this function.
+-- a pattern in which .* stands for any characters. Users and the relays call this function.
+--
+-- The elements come from the lists in the table outbox_relay_topics. Each list is either a relay's setting explicit.topics,
+-- or a list that the function outbox_allow_topics has recorded.
 CREATE FUNCTION outbox_explicit_topics(outbox regclass DEFAULT 'outbox') RETURNS text[]
 LANGUAGE plpgsql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -41,9 +41,7 @@ final class Progress {
       counters.counter("possible-gaps-total", "Possible gaps that outbox_status has shown");
 
   /**
-   * The position of the last record handed to the task's send queue, the {@code SendGate}. When a
-   * new session begins, Kafka has already acknowledged that record, because the task waits for the
-   * acknowledgment before it reconnects.
+   * The position of the last record handed to the task's send queue, the {@code SendGate}. The task waits for Kafka to acknowledge that record before it reconnects. At the start of a new session, this is therefore the position of a record that Kafka has acknowledged.
    */
   Position sent = Position.NONE;
 

@@ -15,8 +15,9 @@ import org.outboxconnect.monitor.sample.Lsn;
  * The part of a {@link ServerHistory} that is saved so that it survives a monitor restart. It takes
  * about 12 kB, plus 70 bytes per slot. For each slot, it saves only the confirmed LSN and the
  * restart LSN, each with the time of its last change, and the time since which the slot has been
- * inactive. These values remain valid across the monitor's downtime: if a position is the same
- * after the restart, it did not move in between, and the slot was not used.
+ * inactive.
+ *
+ * <p>The saved times can still be used although the monitor was down for a while. If the slot has the same LSNs when the monitor starts again, they have not moved in the meantime, and the slot was not used.
  */
 record SavedHistory(Continuity server, MinutePositions minutes, Map<String, TrackedValues> slots) {
 

@@ -5,11 +5,9 @@ import java.util.Optional;
 import org.outboxconnect.relay.store.Parked;
 
 /**
- * Named values that are stored with an outbox, such as its version. Each is stored as a {@link
- * ParkedEntry} that has the state {@code RELEASED} and no bucket. The values share a collection
- * with the {@link SharedState} and the entries of parked events. Every version of Outbox Connect
- * decodes all records of that collection, apart from the shared state, as parked entries. A value
- * must therefore look like a parked entry, and every version ignores an entry of this form.
+ * Named values that are stored with an outbox, such as its version.
+ *
+ * <p>The values are kept in the collection that also holds the {@link SharedState} and one {@link ParkedEntry} for each parked event. Every version of Outbox Connect decodes all records of that collection, apart from the shared state, as parked entries. Each value is therefore stored as a {@code ParkedEntry} too. Its entry has the state {@code RELEASED} and no bucket. Every version ignores an entry with that combination, so no version mistakes a value for a parked event.
  */
 public enum Metadata {
   /**
@@ -20,7 +18,7 @@ public enum Metadata {
   /** How long the application wants published events to be kept. See {@link Retention}. */
   RETENTION,
   /**
-   * The history of the outbox's replays. See {@link org.outboxconnect.storeadmin.RecordedReplays}.
+   * The history of the outbox's replays. A replay sends published events again. See {@link org.outboxconnect.storeadmin.RecordedReplays}.
    */
   REPLAYS;
 
@@ -55,7 +53,7 @@ public enum Metadata {
   }
 
   /**
-   * Creates what is missing, and then records the version. The version is written last, so that a
+   * Creates the outbox's missing collections and indexes, and then records the version. The version is written last, so that a
    * second call completes an interrupted installation.
    */
   public static void install(EventCollection outbox) {

@@ -86,9 +86,7 @@ public final class WakingTask extends PostgresConnectorTask {
   }
 
   /**
-   * Asks Debezium to confirm the stored offset to the slot, and ends the current poll. Debezium
-   * confirms the offset only at the start of the next poll, so a poll that kept waiting would delay
-   * the confirmation.
+   * Asks Debezium to confirm to the slot the offset that Connect has stored. Debezium does that only at the start of the next poll. This method therefore also ends the current poll, which could otherwise keep waiting for events and delay the confirmation.
    */
   @Override
   public void commit() throws InterruptedException {

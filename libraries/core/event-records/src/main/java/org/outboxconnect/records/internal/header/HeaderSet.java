@@ -32,9 +32,7 @@ public final class HeaderSet {
   private static final String ADOPTED_ID = "__outbox.id";
 
   /**
-   * The member of the column {@code headers} that keeps the original event's UUID in a replayed
-   * event. A replay sends an event again by writing a copy of it to the outbox. {@link
-   * #ORIGINAL_TIME} keeps the original event's creation time in the same way.
+   * The member of the column {@code headers} in which a replayed event keeps its original UUID. A replay sends an event again by writing a copy of it to the outbox, under a new UUID. The record's header {@code eventId} gets the original UUID from this member. The member {@link #ORIGINAL_TIME} keeps the original creation time, for the header {@code createdAt}.
    */
   private static final String ORIGINAL_ID = "__outbox.eventId";
 
@@ -195,9 +193,7 @@ public final class HeaderSet {
   }
 
   /**
-   * Whether a header with this name that the record already has must be removed in favour of this
-   * set. If this set has a traceparent, the record's existing tracestate is removed too, because it
-   * belongs to the traceparent that is being replaced.
+   * Whether the caller must remove the record's existing header of this name before it adds this set. That is the case if this set has a header of the same name. It is also the case for {@code tracestate} if this set has a {@code traceparent}, because the existing {@code tracestate} belongs to the {@code traceparent} that is being replaced.
    */
   public boolean replaces(String name) {
     return texts.get(name) != null

@@ -159,9 +159,7 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
   }
 
   /**
-   * Checks the listeners. Spring calls this method when the listener containers exist, but before
-   * any of them has started. An application event would be the alternative trigger, but such an
-   * event can also come from a child context.
+   * Checks the listeners. Spring calls this method when the listener containers exist, but before any of them has started. The check is not triggered by an application event, because such an event can also come from a child context.
    */
   @Override
   public void start() {
@@ -298,10 +296,9 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
   }
 
   /**
-   * Whether the container reads the dead-letter topic that follows a listener's retry topics. Old
-   * inbox rows are normally pruned only if Kafka cannot redeliver their records to any container.
-   * That check ignores a dead-letter container, because its handler applies no records, and its
-   * topic may keep records forever.
+   * Whether the container reads the dead-letter topic that follows a listener's retry topics.
+ *
+ * <p>An old inbox row is pruned only if Kafka cannot redeliver its record to any container that {@link #readers} returns. A dead-letter topic may keep its records forever, and could thus prevent all pruning. {@code readers} therefore omits a dead-letter container. That is safe, because the handler of such a container applies no records.
    */
   private boolean readsDeadLetters(IdempotentContainer each) {
     String mainId = each.container.getMainListenerId();
