@@ -1,21 +1,23 @@
 -- Moves the bookmark of a polled outbox past its published rows. The bookmark is the value of the column "position" at
 -- which the search for unpublished rows starts. The polling relay calls this function through outbox_polling_register.
 --
--- A row can commit after another row with a higher position. The bookmark therefore moves only up to a "settled" position,
--- below which no further row can appear. A writer locks the outbox before it gets a position, and keeps the lock until its
--- commit is visible. The function relies on that lock:
--- 1. It reads the last position that was handed out, and then lists the transactions that have the lock.
--- 2. It returns if a prepared transaction exists. Preparing a transaction changes the holder of its locks, so an
---    uncommitted writer could seem to have ended.
--- 3. If no transaction has the lock, the last position is settled. If some have, the function stores that position together
---    with the list of these transactions. As soon as a later call finds that none of them has the lock, the stored position
---    is settled.
--- 4. It scans for the first unpublished row, and moves the bookmark to that row, but at most to just after the settled
---    position.
+-- Rows can commit out of the order of their positions. Suppose that row 11 has been published while row 10 is still
+-- uncommitted. If the bookmark moved past row 11, the search would miss row 10. The bookmark therefore moves only past
+-- "settled" positions. A position is settled when no further row can appear at or below it.
 --
--- The scan normally starts at the bookmark. For the relay, a bookmark expires after 10 minutes (see outbox_bookmark), and
--- the scan then starts from the beginning. That scan also finds a row before the bookmark that someone has marked as
--- unpublished again.
+-- A writer locks the outbox before it gets a position, and keeps the lock until its commit is visible. The function uses
+-- these locks to find a settled position:
+-- 1. It reads the last position that was handed out, and then lists the transactions that have a writer's lock.
+-- 2. It stops here if the database has a prepared transaction. Preparing a transaction changes the holder of its locks, so
+--    an uncommitted writer could seem to have ended.
+-- 3. If the list is empty, the last position is settled. Otherwise, the function stores the last position together with the
+--    list. The stored position is settled as soon as a later call finds that none of the listed transactions has its lock.
+-- 4. If a position is settled, the function scans for the first unpublished row. It moves the bookmark to that row, or to
+--    just after the settled position, whichever is lower.
+--
+-- The scan of step 4 normally starts at the bookmark. Every 10 minutes, however, the bookmark expires for the relay (see
+-- outbox_bookmark), and the scan starts at the beginning of the outbox. If someone has marked a row before the bookmark as
+-- unpublished again, this full scan finds the row.
 CREATE FUNCTION outbox_advance_waiting_bookmark(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off

@@ -1,6 +1,10 @@
 -- Returns the LSN at which a search for a shard's flags can start. A flag is a row of outbox_fallback that marks an outbox
--- row as a fallback row, and holds an LSN. The result is the bookmark that outbox_advance_flag_bookmark has stored, or 0/0
--- if there is no valid bookmark. outbox_next_flags, outbox_count_fallback and outbox_prune_polled_flags use it.
+-- row as a fallback row. Each flag has an LSN, and the flags are searched in the order of their LSNs. outbox_next_flags,
+-- outbox_count_fallback and outbox_prune_polled_flags call this function.
+--
+-- The result is normally the shard's bookmark. The bookmark is a stored LSN below which the shard has no flags, and
+-- outbox_advance_flag_bookmark maintains it. The result is 0/0 if outbox_bookmark returns no bookmark, for example because
+-- the bookmark has expired or flags may have been added below it.
 --
 -- Call this function in the statement that reads the flags, so that the bookmark and the flags are read with the same
 -- snapshot.

@@ -1,10 +1,14 @@
--- Returns the value of the column "position" at which a search for the unpublished rows of a polled outbox can start. The
--- result is normally the bookmark that outbox_advance_waiting_bookmark has stored. That function, outbox_polled_until, and
--- the status queries of outboxctl and the monitor call this one.
+-- Returns the value of the column "position" at which a search for the unpublished rows of a polled outbox can start.
+-- outbox_advance_waiting_bookmark, outbox_polled_until, and the status queries of outboxctl and the monitor call it.
 --
--- The result is a position before all rows if the outbox is not polled, if this function's owner does not own the outbox,
--- or if there is no valid bookmark. A bookmark that is beyond the next position is ignored too. Someone has then set the
--- sequence for "position" back, so new rows would appear before the bookmark.
+-- The result is normally the outbox's bookmark. The bookmark is a stored position below which all rows have been published,
+-- and outbox_advance_waiting_bookmark maintains it. In the following cases, the result is a position before all rows, so
+-- that the search starts at the beginning:
+-- - The outbox is not polled.
+-- - The owner of this function does not have the privileges of the outbox's owner.
+-- - outbox_bookmark returns no bookmark, for example because the bookmark has expired or its basis (see below) has changed.
+-- - The bookmark is higher than the position that the next row will get. Someone has then set the sequence for "position"
+--   back, so new rows would appear before the bookmark.
 CREATE FUNCTION outbox_first_waiting(outbox regclass) RETURNS bigint
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -28,12 +32,12 @@ COMMENT ON FUNCTION outbox_first_waiting(regclass) IS
   'Private: a position below which a polled outbox has no unpublished row.';
 
 -- Returns the basis of a polled outbox's bookmark, for outbox_first_waiting and outbox_advance_waiting_bookmark. The basis
--- is a value that changes whenever rows may appear before the bookmark, and such a change invalidates the bookmark. The
--- value has three parts:
+-- is a value that changes whenever unpublished rows may appear before the bookmark. It is stored with the bookmark, and the
+-- bookmark is ignored if the current basis differs from the stored one. The basis has three parts:
 -- - The file node of the outbox, which changes when the table is truncated or rewritten.
--- - The file node of the sequence for "position", because restarting the sequence replaces its file.
--- - The result of outbox_flag_basis, which changes when events are restored from safety copies. Restored events get low
---   positions. The arguments -1 make that function cover all shards.
+-- - The file node of the sequence for "position", which changes when the sequence is restarted.
+-- - The result of outbox_flag_basis, which changes when events are restored from safety copies. That matters because
+--   restored events get low positions. The two arguments -1 make outbox_flag_basis cover all shards.
 CREATE FUNCTION outbox_waiting_basis(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,9 +1,14 @@
 -- Sets published_at of the retained rows that the CDC relay has published, and returns their number. This is called
--- marking. Housekeeping jobs call this function regularly, because outbox_cleanup deletes only marked rows. Each call marks
--- the rows that the previous call recorded, and records up to "batch" more. outbox_mark_rows, below, does that work.
+-- marking. Housekeeping jobs call this function regularly, because outbox_cleanup deletes only marked rows.
 --
--- Nothing is marked if the outbox is polled, because the polling relay marks its rows itself. Nothing is marked either if
--- the recorded state turns out to be stale, or if outbox_marks_await_read says that marking has to wait.
+-- Marking a row takes two calls. Each call records up to "batch" unmarked rows in the table outbox_marks. A later call
+-- marks those rows once the slot shows that they have been published. outbox_mark_rows, below, does that work.
+--
+-- Nothing is marked in these cases:
+-- - The outbox is polled. The polling relay marks its rows itself.
+-- - outbox_discard_stale_marks finds that the state in outbox_marks covers rows that the slot has never seen, and deletes
+--   that state.
+-- - outbox_marks_await_read, below, finds that the relay has yet to show that it still receives the outbox's inserts.
 CREATE FUNCTION outbox_mark_published(
   batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox',
   slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL) RETURNS integer
@@ -28,12 +33,13 @@ $function$;
 COMMENT ON FUNCTION outbox_mark_published(integer, regclass, name, name, integer) IS
   'Sets published_at of the retained rows that the previous call recorded, if the slot has confirmed them, and records up to `batch` more. Returns how many it marked, and logs a warning if it cannot mark. It does nothing for a polled outbox. Slot, publication and shards default to the registered ones.';
 
--- Returns whether outbox_mark_published has to wait before it marks the rows that its previous call recorded. It has to
--- wait until the CDC relay has read a newer row or probe of this outbox, which shows that the outbox's inserts still arrive
--- through the slot.
+-- Returns whether outbox_mark_published has to wait before it marks the rows that its previous call recorded. Marking has
+-- to wait until the CDC relay has read a row or probe of this outbox that is newer than the recorded rows. Such a read
+-- shows that the outbox's inserts still arrive through the slot.
 --
--- The function returns false on a standby, so that outbox_mark_published goes on to its first write. That write fails with
--- the error for a read-only transaction, by which job schedulers recognize a standby.
+-- On a standby, this function returns false, so that outbox_mark_published goes on to its first write. That write fails
+-- with the error for a read-only transaction. The failure is intended, because job schedulers recognize a standby by that
+-- error.
 CREATE FUNCTION outbox_marks_await_read(outbox regclass) RETURNS boolean
 LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -52,22 +58,28 @@ $function$;
 COMMENT ON FUNCTION outbox_marks_await_read(regclass) IS
   'Private: whether OutboxCdcSource has yet to read a row or probe that is newer than the rows waiting to be marked.';
 
--- Marks rows as published for outbox_mark_published, and returns their number. Marking a row takes two calls, because a row
--- does not record the LSN of its commit. One call records the visible rows and then the end of the WAL, so the commits of
--- all these rows lie before that LSN. This record, the "note", is stored in outbox_marks. A later call marks the rows once
--- the slot has confirmed the noted LSN. See docs/development/rationale.md#why-does-outbox_mark_published-need-two-calls.
+-- Marks rows as published for outbox_mark_published, and returns their number. A row can be marked once the slot has
+-- confirmed the LSN of the row's commit, but a row does not record that LSN. Marking a row therefore takes two calls. The
+-- first call records the visible rows and then the end of the WAL, so the commits of all these rows lie before the recorded
+-- LSN. This record is called the "note". A later call marks the noted rows once the slot has confirmed the noted LSN. See
+-- docs/development/rationale.md#why-does-outbox_mark_published-need-two-calls.
 --
--- 1. If the slot or the publication cannot deliver events, the function deletes its state and logs a warning.
--- 2. If there is no valid baseline, it only records one. The baseline is the value of the column "position" above which the
---    slot has seen every row.
--- 3. It locks the outbox's row in outbox_marks. If a concurrent call has that lock, it returns 0 and leaves the work to
---    that call.
--- 4. It ignores the note if the noted LSN lies beyond the current end of the WAL. Such an LSN comes from "another history",
---    that is, from another server or timeline. For any other note, it returns 0 unless the slot has confirmed the noted
---    LSN.
--- 5. It marks the noted rows, except those whose events are in outbox_held and so have not been published. It reads
---    outbox_held only after it has read the slot's position, because the relay stores a held event there before it lets the
---    slot advance past the event.
+-- The slot has not seen the rows that were committed before it was created, so those rows must not be marked. The function
+-- therefore notes only rows above the "baseline". The baseline is a value of the column "position" above which the slot has
+-- seen every row. The outbox's row in outbox_marks stores both the note and the baseline.
+--
+-- 1. If the slot or the publication cannot deliver events, the function deletes the note and the baseline, logs a warning
+--    and returns 0.
+-- 2. If no baseline is stored for this server, slot, publication and number of shards, the function stores one and returns
+--    0.
+-- 3. It locks the outbox's row in outbox_marks. If a concurrent call has that lock, the function returns 0 and leaves the
+--    work to that call.
+-- 4. It checks the noted LSN. An LSN beyond the current end of the WAL comes from another server or timeline ("another
+--    history"), so the function ignores the note and continues with step 6. For any other note, the function returns 0
+--    unless the slot has confirmed the noted LSN.
+-- 5. It marks the noted rows, except those whose events are in outbox_held and so have not been published. The relay stores
+--    an event in outbox_held before it lets the slot advance past the event. The function therefore reads outbox_held only
+--    after step 4 has read the slot's position, and cannot overlook such an event.
 -- 6. It notes the next batch of unpublished rows above the baseline. It reads the end of the WAL in a separate, later
 --    statement, so that the LSN is read after the snapshot in which those rows were visible.
 CREATE FUNCTION outbox_mark_rows(batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', shards integer DEFAULT 1)

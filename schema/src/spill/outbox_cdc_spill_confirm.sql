@@ -1,16 +1,18 @@
--- Records how far "outboxctl spill" has read a slot. The command calls it at the end of each transaction that stores
--- spilled changes, and afterwards confirms "lsn" to the slot. "sender" is the process ID of the command's WAL sender.
--- "end_lsn", "transaction_id" and "micros" are the end LSN, the ID and the commit time (in microseconds) of the last
--- spilled transaction.
+-- Records how far "outboxctl spill" has read a slot. The command calls this function at the end of each transaction in
+-- which it stores spilled changes, and afterwards confirms "lsn" to the slot. "sender" is the process ID of the command's
+-- WAL sender. "end_lsn", "transaction_id" and "micros" describe the last transaction that the command has read from the
+-- slot and spilled. They are its end LSN, its ID and its commit time in microseconds.
 --
--- 1. The function stores the last spilled transaction in the slot's row of outbox_spills, which locks that row.
--- 2. With that row locked, it checks that the command is still connected to the slot, and fails if it is not. A connector
---    might have taken the slot back, and that connector would not notice the newly spilled changes.
--- 3. It records a possible gap if something else has moved the slot. It then raises outbox_slots.relay_lsn, the highest LSN
---    that was confirmed on behalf of the relay, to "lsn".
--- 4. It copies the new relay_lsn to outbox_reads. That table records what the connector has read from each outbox, and a
---    row there applies only while its relay_lsn equals that in outbox_slots. A spill does not change what the connector has
---    read, so those rows must stay valid.
+-- 1. The function stores these three values in the slot's row of outbox_spills, which locks that row.
+-- 2. With that row locked, the function checks that the command is still connected to the slot, and fails otherwise. If the
+--    command has lost its connection, a connector may already be reading the slot again. That connector would not notice
+--    the newly spilled changes.
+-- 3. outbox_slots.relay_lsn is the highest LSN that the relay or a spill has confirmed. If the slot is ahead of relay_lsn,
+--    the slot was recreated or another program has advanced it, so the function records a possible gap. With or without a
+--    gap, the function then raises relay_lsn to "lsn".
+-- 4. The table outbox_reads records how far the connector has read each outbox. Each of its rows has a copy of relay_lsn,
+--    and is ignored if that copy differs from the original. Step 3 would thus cause the slot's rows to be ignored, although
+--    a spill does not change what the connector has read. The function therefore updates each copy that matched before.
 CREATE FUNCTION outbox_cdc_spill_confirm(slot text, sender integer, lsn pg_lsn, end_lsn bigint, transaction_id bigint, micros bigint) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

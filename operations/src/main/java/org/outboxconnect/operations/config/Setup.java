@@ -97,11 +97,7 @@ final class Setup {
   }
 
   /**
-   * Whether the connector belongs to the one-table setup: it uses {@code PostgresConnector} with
-   * our SMTs, and nothing of the full installation. The heartbeat query of the one-table setup is
-   * recognized by the text {@code 'outbox-heartbeat'}. A connector without that query counts as
-   * one-table only if it also has no table filter. A table filter suggests the full installation,
-   * because the full installation has a heartbeat table that the connector must exclude.
+   * Whether the connector belongs to the one-table setup. Such a connector uses Debezium's {@code PostgresConnector} with our SMTs, and nothing of the full installation. In addition, one of these conditions must hold: <ul> <li>The connector has the heartbeat query of the one-table setup, which contains the text {@code 'outbox-heartbeat'}. <li>The connector has neither {@code table.include.list} nor {@code table.exclude.list}. Those filters suggest the full installation, which has a heartbeat table that the connector must exclude. </ul>
    */
   boolean isOneTable() {
     String heartbeat = config.getOrDefault("heartbeat.action.query", "");

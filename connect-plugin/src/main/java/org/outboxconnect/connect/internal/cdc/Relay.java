@@ -136,10 +136,9 @@ final class Relay {
   }
 
   /**
-   * Whether the checks of the database have been failing for long enough to fail the task. The task
-   * does not fail at once, because an operator may be in the middle of a repair. The delay also
-   * gives {@link RecoveryWatch}, which runs the same checks in the connector, time to see the
-   * failure. That class can then restart the task when the checks pass again.
+   * Whether the relay has been blocked for long enough to fail the task. The relay is blocked while its checks of the database find a problem that an operator has to fix, such as a missing privilege.
+ *
+ * <p>The task does not fail at once, for two reasons. First, an operator may be in the middle of a repair. Second, {@link RecoveryWatch} needs time to see the problem. That class runs the same checks periodically in the connector, and restarts the task when checks that have failed pass again.
    */
   private boolean hasBeenBlockedTooLong() {
     if (blockedSince == null) {

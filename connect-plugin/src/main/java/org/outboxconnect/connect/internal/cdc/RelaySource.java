@@ -95,9 +95,7 @@ final class RelaySource implements EventSource {
   }
 
   /**
-   * Returns the records to send, and notes each payload's format in a header of its record. A test
-   * event, which {@code outboxctl} writes to check delivery, is omitted if the producer may be
-   * unable to write to the event's topic. Such an event would block all other events.
+   * Returns the records to send, and notes each payload's format in a header of its record. Only test events can be left out. {@code outboxctl} writes such events to check delivery. If the producer could not write to a test event's topic, that event would block all other events. A test event is therefore left out if the producer may be unable to write to its topic.
    */
   private List<SourceRecord> admit(List<SourceRecord> records, Delivery delivery)
       throws InterruptedException {
@@ -117,10 +115,9 @@ final class RelaySource implements EventSource {
   }
 
   /**
-   * Receives the outcome of sending a record, and checks whether an SMT has sent the record to an
-   * unexpected topic. If so, the next call of {@link #fillGate} fails the task, because parking has
-   * to know each event's topic in advance. This method does not report the acknowledgment to the
-   * relay. The relay learns of it from the {@code Receipt} that the task's send queue, the {@code
+   * Receives the outcome of sending a record, and checks whether an SMT has routed the record to an unexpected topic. A connector that parks events has to know each event's topic before the SMTs run. If such a connector's record has reached another topic, the next call of {@link #fillGate} therefore fails the task.
+ *
+ * <p>This method does not tell the relay that Kafka has acknowledged the record. The relay learns that from the {@code Receipt} that the task's send queue, the {@code
    * SendGate}, returns for each batch.
    */
   @Override

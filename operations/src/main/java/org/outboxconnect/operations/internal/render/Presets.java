@@ -62,8 +62,7 @@ public final class Presets {
     JsonNode differences = read("variants.json");
     variants.forEach(name -> apply(differences.path("outbox-cdc-" + name + ".json"), config));
     if (relay == Relay.POLLING) {
-      // Remove the settings of the SMT OutboxGuard, which the polling connector does not have. The
-      // variant no-overrides adds those settings, because it is written for CDC.
+      // Remove the settings of the SMT OutboxGuard, which the polling connector does not have. Such settings come from the variant no-overrides, which is written for CDC but can also be applied to polling.
       config.keySet().removeIf(key -> key.startsWith("transforms.guard."));
     }
     return config;

@@ -78,8 +78,7 @@ public record Problem(String key, String cause, String remedy) {
 
   /**
    * Explains a failed login of a connector that sets {@code database.connection.factory.class}.
-   * Only Debezium's connections use that factory. The setting is therefore acceptable only as long
-   * as the connections that the connector opens itself can log in without the factory.
+   * Debezium opens its connections through that factory. However, the connector also opens connections of its own, which do not use the factory. The setting therefore works only if the role can also log in without the factory.
    */
   private static Problem ofConnectionFactory(String cause, CdcConfig config) {
     boolean hasPassword = !config.given().getOrDefault(CdcConfig.PASSWORD, "").isEmpty();
@@ -114,8 +113,7 @@ public record Problem(String key, String cause, String remedy) {
   }
 
   /**
-   * Thrown when a check finds a problem. {@code RecoveryWatch} runs the same checks, so it can
-   * restart the task once the problem is gone.
+   * Thrown when one of a task's checks finds a {@link Problem}. If the task fails with this exception, the class {@code RecoveryWatch} keeps running the same checks in the connector, and restarts the task once the problem is gone.
    */
   public static final class Blocked extends ConnectException {
     private static final long serialVersionUID = 1;

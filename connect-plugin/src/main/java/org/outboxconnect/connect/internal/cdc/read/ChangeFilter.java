@@ -28,8 +28,9 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.internal.wal.MessageRow;
 
 /**
- * Decides for each change from the slot whether the connector's chain of SMTs gets a record, and in
- * which form.
+ * Decides for each change from the slot whether the connector's chain of SMTs gets a record, and in which form. A change is a row of a table or a logical decoding message.
+ *
+ * <p>Every slot receives every logical decoding message of the database, so this class has to select the messages that belong to this connector. A message's prefix names its outbox. For each prefix, the database supplies a <i>deadline</i>, which is the latest commit time at which a message still counts as an event for this connector. The deadline is infinite while the outbox's relay is registered as reading messages.
  */
 final class ChangeFilter {
 
@@ -43,23 +44,18 @@ final class ChangeFilter {
   }
 
   /**
-   * The cached classification of all changes whose values have the same Connect schema, that is, of
-   * the changes to one table with one definition.
+   * The cached classification of a table's changes. The key of the cache is the Connect schema of a change's value, which stays the same until the table's definition changes.
    *
    * @param envelope the Connect schema of the value in the records that the SMTs get
-   * @param copyIn the ID of the transaction in which the table was found to be only a backup or an
-   *     archive of an outbox, or 0. That result applies only to this transaction, because the table
-   *     can become an outbox later without a change to its Connect schema
+   * @param copyIn 0, unless the table is merely a copy of an outbox, such as a backup or an archive. For a copy, this is the ID of the transaction whose change was classified. The next transaction's change is classified again, because a copy can become an outbox without a change to its Connect schema
    */
   private record Verdict(Kind kind, Schema envelope, long copyIn) {}
 
   /**
-   * The cached period in which logical decoding messages with one prefix belong to this connector.
+   * The cached deadline for the logical decoding messages with one prefix.
    *
-   * @param untilMicros the latest commit time at which a logical decoding message with a given
-   *     prefix is still delivered
-   * @param knownAtLsn {@code untilMicros} is up to date for the messages before this LSN, and may
-   *     have to be read again for later messages
+   * @param untilMicros the deadline. A message that was committed later is not delivered
+   * @param knownAtLsn an LSN that the server had reached before the deadline was read. The deadline is up to date for the messages before this LSN. If any other message misses the deadline, the deadline is read again, because it may have been extended
    */
   private record MessageWindow(double untilMicros, long knownAtLsn) {}
 
@@ -133,7 +129,7 @@ final class ChangeFilter {
   }
 
   /**
-   * Returns the record that the chain gets for a logical decoding message. Returns null if this
+   * Returns the record that the SMTs get for a logical decoding message. Returns null if this
    * connector must not deliver the message, for example because the message belongs to another
    * relay's outbox.
    *
@@ -171,10 +167,7 @@ final class ChangeFilter {
 
   private double messagesUntil(String prefix) throws SQLException {
     double until = catalog.messagesUntilMicros(prefix);
-    // The time is negative only if the prefix names another relay's table. If the chain has the SMT
-    // OutboxMessage, deliver all other messages, regardless of their commit time. That includes a
-    // message whose prefix names no table. The SMT OutboxGuard then decides what happens to such a
-    // message.
+    // The deadline is negative only if the prefix names another relay's table, whose messages are never delivered. For any other prefix, ignore the deadline if the connector has the SMT OutboxMessage, which turns messages into rows. Even a message whose prefix names no table is then passed to the SMTs, where OutboxGuard decides what happens to it.
     return chainReadsMessages && until >= 0 ? Double.POSITIVE_INFINITY : until;
   }
 }

@@ -78,8 +78,7 @@ public record SlotSample(
       @Nullable Boolean failoverReplayed) {
 
     /**
-     * Creates an instance whose last three components are null. Those components are needed only to
-     * check whether a standby has a copy of a failover slot.
+     * Creates an instance whose {@code catalogXmin}, {@code failoverXminAge} and {@code failoverReplayed} are null. Those three components are needed only to check whether a standby has a copy of a failover slot.
      */
     public Holds(
         @Nullable Lsn restart,
@@ -110,7 +109,7 @@ public record SlotSample(
       @Nullable Boolean conflicting) {}
 
   /**
-   * Features of a slot, each null on servers that don't have it.
+   * The optional features of a slot. A component is null if the server's version lacks the feature.
    *
    * @param twoPhase whether it decodes prepared transactions
    * @param twoPhaseAt the LSN from which it does so
@@ -142,7 +141,7 @@ public record SlotSample(
     return isLost() ? null : holds.restart();
   }
 
-  /** Tells whether it is a standby's copy of its primary's slot, which nobody consumes from. */
+  /** Whether this slot is a standby's copy of a slot on the primary. Nobody reads from such a copy. */
   public boolean isSyncedCopy() {
     return Boolean.TRUE.equals(flags.synced());
   }
