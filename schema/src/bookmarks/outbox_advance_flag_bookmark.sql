@@ -1,20 +1,24 @@
--- Moves a shard's bookmark past the flags of the fallback rows that have been delivered. A flag is a row of outbox_fallback
--- that marks an outbox row as a fallback row, and holds an LSN. The bookmark is the LSN at which the search for the shard's
--- flags starts. outbox_advance_bookmarks and outbox_polling_register call this function.
+-- Moves the starting point of a shard's search for fallback rows past the rows that have been delivered.
+-- outbox_advance_bookmarks and outbox_polling_register call this function.
 --
--- A flag below the bookmark would be missed. The bookmark therefore moves only up to a "settled" LSN, below which no
--- further flag can appear. A writer locks outbox_fallback before it reads the LSN for its flag, and keeps the lock until
--- its commit is visible. The function relies on that lock:
--- 1. It reads the end of the WAL, and then checks whether another transaction has the lock. If none has, every flag below
---    that LSN is visible to the next statement, so the LSN is settled. If one has, the function uses the settled LSN that
---    an earlier call has stored.
+-- Each fallback row is marked by a "flag", which is a row of outbox_fallback that holds an LSN. The flag is deleted after
+-- the delivery. The search for a shard's flags starts at a stored LSN, the shard's "bookmark".
+--
+-- The search would miss a flag below the bookmark, so the bookmark must not pass a flag that a writer has yet to commit. An
+-- LSN is called "settled" if no writer can still commit a flag below it. A lock shows when that is true: a writer locks
+-- outbox_fallback before it reads the LSN for its flag, and keeps the lock until its commit is visible.
+--
+-- The function takes these steps:
+-- 1. It reads the end of the WAL, and then checks whether another transaction has the writers' lock. If none has, every
+--    flag below that end of the WAL is visible to the next statement, so that LSN is settled. Otherwise, the function uses
+--    the settled LSN that an earlier call has stored.
 -- 2. It finds the shard's first remaining flag.
--- 3. It returns without writing if the bookmark is already at the stored settled LSN, and no shard has a flag at or after
---    it. No flag has then been added since the call that stored that LSN.
+-- 3. It returns without writing if no flag has been added since an earlier call stored its settled LSN. The function
+--    concludes this if the bookmark is already at that stored LSN, and no shard has a flag at or after the bookmark.
 -- 4. It stores the settled LSN, and moves the bookmark to the first flag or to the settled LSN, whichever is lower.
 --
--- The function does nothing if outbox_fallback is small. It also does nothing unless the isolation level is READ COMMITTED,
--- because step 2 needs a snapshot that is taken after step 1.
+-- The function does nothing if outbox_fallback is small enough to be read cheaply from the beginning. It also does nothing
+-- unless the isolation level is READ COMMITTED, because step 2 needs a snapshot that is taken after step 1.
 CREATE FUNCTION outbox_advance_flag_bookmark(outbox regclass, shards integer, shard integer) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off

@@ -1,11 +1,14 @@
--- Invalidates a shard's bookmark in outbox_fallback, so that the next search for fallback rows starts at the beginning. A
--- row of that table, called a flag, marks a fallback row and holds an LSN. The bookmark is the LSN at which the search for
--- flags starts. outbox_restore_shard and outbox_cdc_register call this function after they have written flags whose LSNs
--- can be below the bookmark.
+-- Makes the next search for a shard's fallback rows start at the beginning. If the argument "shards" is 0, the call applies
+-- to all shards of the outbox.
 --
--- The function stores a new random value, which changes the result of outbox_flag_basis. A bookmark is valid only as long
--- as that result stays the same. If the argument "shards" is 0, the call invalidates the bookmarks of all shards of the
--- outbox.
+-- Each fallback row is marked by a "flag", which is a row of outbox_fallback that holds an LSN. The search for flags
+-- normally starts at a stored LSN, the shard's "bookmark", and would miss a flag with a lower LSN. outbox_restore_shard and
+-- outbox_cdc_register can write flags with such low LSNs, so they call this function afterwards.
+--
+-- The function invalidates the bookmark indirectly:
+-- 1. Each bookmark is stored together with the result that outbox_flag_basis had at the time.
+-- 2. This function stores a new random value, which changes the result of outbox_flag_basis.
+-- 3. The next search sees that the result differs from the stored one, and ignores the bookmark.
 CREATE FUNCTION outbox_void_flag_bookmarks(outbox regclass, shards integer, shard integer) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

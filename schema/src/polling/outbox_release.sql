@@ -1,6 +1,6 @@
--- Makes the relay retry parked events, and resets the count of attempts of each event. Returns the number of released
--- events. If event_ids is NULL, the function releases all parked events of the outbox. Operators call it, directly or
--- through outboxctl parked retry.
+-- Releases parked events, which means that the relay retries them. The function resets each event's count of attempts, and
+-- returns the number of released events. If event_ids is NULL, it releases all parked events of the outbox. Operators call
+-- it, directly or through outboxctl parked retry.
 --
 -- It works for both kinds of relay. The polling relay tracks its parked events in the table <outbox>_parked, and the CDC
 -- relay stores them in outbox_held.

@@ -1,6 +1,7 @@
 -- Clears the warning of a possible gap that the view outbox_status shows, and returns whether there was such a warning. If
 -- "outbox" is NULL, it clears the warnings of all outboxes. An operator calls it after checking the events that may not
--- have reached Kafka. The function also deletes the gap's period from outbox_gap_starts.
+-- have reached Kafka. The function also deletes the outbox's row from outbox_gap_starts, the table that records when a
+-- possible gap began and ended.
 CREATE FUNCTION outbox_clear_gap(outbox regclass DEFAULT NULL) RETURNS boolean
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -5,14 +5,20 @@
 --
 -- The function fails in three cases, in which it would not be safe to recover a slot:
 --
--- 1. The slot and the publication do not belong to the outbox. Read with a wrong publication, a slot would look undecodable
---    or empty. However, an outbox can have left a slot, meaning that it used the slot earlier and is registered with
---    another slot. The function therefore accepts an unregistered pair if the slot exists, the publication includes the
---    outbox, and the slot is not registered with another publication.
+-- 1. The slot and the publication do not belong to the outbox. If recovery read a slot with the wrong publication, the slot
+--    would look undecodable or empty.
 -- 2. The slot is not a permanent pgoutput slot of this database.
--- 3. The publication includes an outbox that is not registered. Recovery saves only the events of registered outboxes, so
---    the events of that outbox would be lost. The function checks the registries of all installations that belong to the
---    current role.
+-- 3. The publication includes another outbox that is not registered. Recovery saves only the events of registered outboxes,
+--    so the events of the other outbox would be lost. To find the registered outboxes, the function reads outbox_registry
+--    in every schema in which the current role owns an installation of Outbox Connect.
+--
+-- For case 1, a slot and a publication belong to the outbox if they are registered for it. However, the settings may name a
+-- slot that the outbox used before it was registered with a different slot. The function therefore also accepts a slot and
+-- a publication that meet all of these conditions:
+--
+-- - The slot exists.
+-- - The publication includes the outbox.
+-- - The slot is not registered with another publication.
 CREATE FUNCTION outbox_recovery_slots(outbox regclass) RETURNS SETOF jsonb
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -19,16 +19,9 @@ import org.outboxconnect.connect.internal.delivery.policy.Suspects;
  * tasks have learned about their failures. The request carries the history through the connector to
  * the restarted task.
  *
- * <p>During an upgrade, a connector and its tasks can be of different releases. The history is
- * therefore stored in the request's field {@code topics}. Connectors of earlier releases pass that
- * field on unchanged. Tasks of earlier releases ignore it if the request's reason is {@code
- * METRICS} or {@code NEW_PRODUCER}, and this class writes only those reasons.
+ * <p>During an upgrade, a connector and its tasks can be of different releases. The history must therefore pass through an older connector, and must not confuse an older task. For this reason, it is stored in the request's field {@code topics}, which older connectors pass on unchanged. Older tasks ignore that field if the request's reason is {@code METRICS} or {@code NEW_PRODUCER}, so this class writes only those two reasons.
  *
- * <p>The field's items are separated by commas: the word {@code history}, the number of failures,
- * and then {@code diagnosed-EVENT}, {@code suspect-TOPIC-EVENT} or {@code
- * FAULT-MILLIS-REPLICAS-TOPIC}. A diagnosed event has been tried on a copy of the SMTs. A suspect
- * is an event at which an earlier task has failed. The last form is a {@link Note} about a topic's
- * fault, with its time and the number of in-sync replicas that has proved too low.
+ * <p>The field is a comma-separated list. It begins with the word {@code history} and the number of tasks in a row that have failed. Each further item has one of three forms: <ul> <li>{@code diagnosed-EVENT} names an event that a task has run through a copy of the SMTs, to find out why the event failed. <li>{@code suspect-TOPIC-EVENT} names a <i>suspect</i>, which is an event at which an earlier task has failed. <li>{@code FAULT-MILLIS-REPLICAS-TOPIC} is a {@link Note} about a topic's fault. It gives the kind of fault, its time, and the number of in-sync replicas that has proved too low. </ul>
  */
 final class HistoryText {
 
@@ -46,9 +39,7 @@ final class HistoryText {
   private static final Pattern RELEASED_SUSPECTS = Pattern.compile("\\d{1,2},[A-Z]+(,\\w+,\\w+)*");
 
   /**
-   * How long the suspects of a request remain valid. Suspects are the events at which earlier tasks
-   * have failed. They have to expire, because the connector keeps passing the request to its tasks
-   * until the connector itself restarts.
+   * How long a request's suspects and its number of failures are used. {@link #read} ignores both in an older request. The connector keeps passing the same request to its tasks until the connector itself restarts. Without this limit, a task that starts much later would still act on those old failures.
    */
   private static final long SUSPECT_MILLIS = 600_000;
 

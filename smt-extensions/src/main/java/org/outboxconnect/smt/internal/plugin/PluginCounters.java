@@ -18,8 +18,7 @@ import org.apache.kafka.common.metrics.PluginMetrics;
 public final class PluginCounters {
 
   /**
-   * The highest value of the tag {@code start}, which {@link #showIn} adds after failed starts of a
-   * task. It is high enough for many failed starts while a setting is being corrected.
+   * The highest value of the metric tag {@code start}. Each failed start of a task can leave its metrics registered, so {@link #showIn} numbers the metrics of later starts with this tag. The limit is high, because a task may fail to start many times while a user corrects a setting.
    */
   private static final int MOST_STARTS = 1_000;
 

@@ -27,18 +27,13 @@ import org.slf4j.LoggerFactory;
  * slot. Stored events are sent later in a <i>pass</i>, in which {@link Release} reads the table
  * page by page. Only the task's thread may use this class.
  *
- * <p><b>Durability.</b> Once a record's offset is confirmed, the slot advances past all earlier
- * events, including the held ones, which then exist only in the table. So no record is returned
- * until the events that were stored before it have reached the database's standbys, where they
- * survive a failover. A restore from a backup can still remove those rows. To make that detectable,
- * each offset also says how many events had been held.
+ * <p>To <i>release</i> a held event is to send it from the table. A record is <i>in flight</i> if it has been sent, but Kafka has not yet acknowledged it.
  *
- * <p><b>Order.</b> Event 1 of an aggregate can be in flight, that is, sent but not yet
- * acknowledged, when event 2 is stored. After a crash, the slot redelivers both events. Event 1 is
- * then stored behind event 2, because its aggregate is held, and event 2 moves to the end of the
- * table when it is redelivered. Between these steps the table has the wrong order, so no held event
- * is released (sent from the table) until the session has <i>caught up</i>, that is, has read
- * everything that earlier sessions can have read.
+ * <p><b>Durability.</b> Suppose that event A is stored as held, and a later event B of another aggregate is sent. Once B's offset is confirmed, the slot advances past A too. A then exists only in the table, and a failover to a standby that lacks A's row would lose A. This class therefore returns B only after A's row has reached the database's standbys. A restore from a backup can still remove the row. To let a later session detect that loss, each offset also says how many events had been held.
+ *
+ * <p><b>Order.</b> After a crash, the table can have the wrong order for a while. Suppose that events 1 and 2 belong to one aggregate: <ol> <li>Event 1 is sent. While it is in flight, event 2 is stored as held. <li>The task crashes, so the slot delivers both events again in the next session. <li>Event 1 arrives. Its aggregate has a held event, so event 1 is stored too, behind event 2. The order is wrong. <li>Event 2 arrives. A redelivered event that is already stored moves to the end of the table, so the order is correct again. </ol>
+ *
+ * <p>A release between steps 3 and 4 would send event 2 first. No event is therefore released until the session has <i>caught up</i>. A session has caught up when it has read everything that earlier sessions can have read from the slot.
  */
 public final class Holding {
 
@@ -75,8 +70,7 @@ public final class Holding {
   private record AwaitingStandbys(long storedLsn, Sorter.Sorted batch) implements State {}
 
   /**
-   * The rest of a batch waits until Kafka has acknowledged every earlier record. Only then can the
-   * {@link Sorter} divide that rest into sendable and held events.
+   * The rest of a batch waits until Kafka has acknowledged every earlier record. The {@link Sorter} has left these records unsorted, because storing the first of them while others are in flight could put a fallback row out of order.
    */
   private record AwaitingAcknowledgments(List<SourceRecord> unsorted) implements State {}
 
@@ -102,10 +96,7 @@ public final class Holding {
   private long standbyWarningNanos;
 
   /**
-   * Whether it is a pass's turn to send a page. A pass and the slot's stream take turns. After each
-   * poll of the stream, the pass may send one page. It may send further pages for twice as long as
-   * that poll took, up to one second, so the pass gets more time while the stream is idle and its
-   * polls wait for changes.
+   * Whether it is a pass's turn to send a page. The task alternates between polling the slot's stream and sending the pages of a pass. After each poll, the pass may send one page. The pass may then send further pages until its turn has lasted twice as long as the poll, or one second at most. A poll of an idle stream takes long, because it waits for changes. The pass therefore gets more time while the stream is idle.
    */
   private boolean isPageDue;
 
@@ -191,8 +182,7 @@ public final class Holding {
     if (state instanceof PageUnsent page) {
       state = new Releasing(page.release);
     }
-    // Keep the previous receipt if this batch is empty. The new receipt would cover no further
-    // record, and could not show which records of the page in flight are acknowledged.
+    // Keep the previous receipt if this batch is empty. A page of held events may still be in flight, and only the page's own receipt shows which of its records are acknowledged. The receipt of an empty batch covers no additional record, so nothing is lost by ignoring it.
     if (!receipt.isEmpty()) {
       lastReceipt = receipt;
     }
@@ -274,10 +264,7 @@ public final class Holding {
   }
 
   /**
-   * Returns whether the given record, which is in flight, would be retried automatically if it were
-   * parked. The result is {@code REPEATED} if the record is already the automatic retry of a parked
-   * event, {@code TEMPORARY} if it would be retried automatically, and {@code FINAL} if it would
-   * not.
+   * Tells what it would mean to park a record that is in flight. <ul> <li>{@code REPEATED}: the event is parked already, and this record is an automatic retry of it. <li>{@code TEMPORARY}: the relay would retry the parked event automatically. <li>{@code FINAL}: only an operator could retry the parked event, because the outbox schema is too old for automatic retries. </ul>
    */
   public Observation.Parking parkingOf(SourceRecord record) {
     if (state instanceof Releasing releasing && releasing.release.isRetrying(record)) {

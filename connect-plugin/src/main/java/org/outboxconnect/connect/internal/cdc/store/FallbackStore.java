@@ -8,8 +8,9 @@ import org.outboxconnect.connect.internal.cdc.change.Flag;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 
 /**
- * The rows that writers have left in the outboxes, because they could not rely on the slot. Each of
- * these fallback rows has a {@link Flag}, which is its entry in {@code outbox_fallback}.
+ * Gives the CDC relay access to the fallback rows. Writers leave these rows in the outbox tables when they cannot rely on the slot.
+ *
+ * <p>Each fallback row is marked by a <i>flag</i>. A {@link Flag} is a row of the table {@code outbox_fallback} that identifies the fallback row and holds an LSN. The relay first reads the flags, then reads and sends their rows, and finally deletes the flags.
  */
 public interface FallbackStore {
 
@@ -49,9 +50,8 @@ public interface FallbackStore {
   Observation observe() throws SQLException;
 
   /**
-   * Returns a limited number of the oldest flags. {@code inFlight} is the number of flags whose
-   * rows are being sent. Those flags are still in the table, so this method reads that many flags
-   * in addition to its usual number.
+   * Returns the oldest flags, up to a limit.
+ * @param inFlight the number of flags whose rows the relay is already sending. These flags have not been deleted yet, so the query finds them again. The limit is raised by this number, so that they do not take the place of new flags
    */
   Flags flags(int inFlight) throws SQLException;
 

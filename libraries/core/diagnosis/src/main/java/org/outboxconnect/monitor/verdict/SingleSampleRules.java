@@ -26,9 +26,7 @@ public final class SingleSampleRules {
   }
 
   /**
-   * Reports a slot that no connector reads. In one sample, a connector that is only restarting
-   * looks the same, so the slot is reported only if the outbox's events are also late. That
-   * condition does not apply to the one-table setup, which has no heartbeats that show a delay.
+   * Reports a slot that no connector reads. A slot is also inactive while its connector restarts, and one sample cannot tell a restart from an outage. An inactive slot is therefore reported only if the outbox's events are also late. The exception is the one-table setup, which has no heartbeats that show a delay. Its slot is reported whenever it is inactive.
    */
   private static Optional<Diagnosis> unread(
       ServerSample sample, SlotSample slot, Thresholds limits) {
@@ -74,12 +72,10 @@ public final class SingleSampleRules {
   }
 
   /**
-   * Whether the slot is near the limit of the WAL that it may retain. {@code pinned} is the
-   * confirmed WAL that the slot retains for the open transaction, and {@code headroom} is the WAL
-   * that can still be written before the limit. The limit is near if {@code pinned} exceeds {@code
-   * headroom}. It is also near if {@code pinned} would soon use up the headroom at its average rate
-   * of growth. That rate is ignored for a young transaction, because a slot releases WAL in steps,
-   * so the rate over a short time means nothing.
+   * Whether the slot is near the limit of the WAL that it may retain. That is true in two cases: <ul> <li>{@code pinned} exceeds {@code headroom}. <li>The headroom would soon be used up if the WAL kept growing at the average rate of {@code pinned / age}. This case does not apply to a young transaction. A slot releases WAL in steps, so a rate that is measured over a short time means nothing. </ul>
+ * @param pinned the bytes of WAL that the connector has confirmed, but that the slot still retains for the open transaction
+ * @param headroom the bytes of WAL that can still be written before the slot reaches the limit
+ * @param age the age of the open transaction
    */
   private static boolean isLimitNear(long pinned, long headroom, Duration age, Thresholds limits) {
     if (pinned > headroom) {

@@ -43,10 +43,7 @@ public final class JsonCodec {
     String missing = "Events need Jackson. [Hint: add spring-boot-starter-json]";
     return new JsonCodec(
         payload -> {
-          // Jackson is missing. Call the default serializer of the library outbox-client, which
-          // then throws an exception that names the missing dependency. The user sees that message.
-          // The user would not see the message of the IllegalStateException below, because
-          // outbox-client hides the exception messages of custom serializers such as this lambda.
+          // Jackson is missing, and the user has to be told. The IllegalStateException below cannot do that, because the library outbox-client hides the exception messages of custom serializers such as this lambda. So first call the library's default serializer. It throws an exception that names the missing dependency, and the library does not hide that message.
           OutboxEvent.builder().payload(payload);
           throw new IllegalStateException(missing);
         },

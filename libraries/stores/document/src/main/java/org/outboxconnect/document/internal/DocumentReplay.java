@@ -17,15 +17,14 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
 /**
- * Replays published events by making them pending again, so that the relay sends them once more.
- * The events of each aggregate are replayed in order. A discarded event is replayed only if it is
- * selected by its ID.
+ * Replays the published events of a document store. To <i>replay</i> an event is to make it pending (unpublished) again, so that the relay sends it once more. The events of each aggregate are replayed in order.
+ *
+ * <p>An event that an operator has discarded is also marked as published, although it was not delivered. Such an event is replayed only if the selection names its ID.
  */
 final class DocumentReplay implements OutboxAdmin.Replay {
 
   /**
-   * The maximum number of events in a replay. The limit is needed because the events are sorted in
-   * memory. The store has no index of published events that could sort them.
+   * The maximum number of events in a replay. The store has no index that could return published events in order. This class therefore sorts the events in memory, and has to limit their number.
    */
   private static final int MAX_EVENTS = 200_000;
 
