@@ -4,7 +4,7 @@
 -- outbox_held.
 --
 -- The subquery finds the first event of the aggregate. Its conditions and its ORDER BY force the planner to use the index
--- outbox_held_aggregate. The function outbox_cdc_held_among uses the same technique.
+-- outbox_held_aggregate. The function outbox_cdc_held_among uses the same technique, and its header explains why.
 CREATE FUNCTION outbox_cdc_parked_event(slot text, at_place bigint)
 RETURNS TABLE (place bigint, is_last boolean, aggregate_hash bigint, topic text, state text, schema_name name, table_name name,
                column_names text[], column_types text[], column_texts text[])

@@ -11,8 +11,7 @@ import java.sql.SQLException;
  */
 public interface CurrentTransaction {
   /**
-   * Returns an ID that distinguishes this transaction from the other open ones. Records without a
-   * key keep their order as long as they are sent with the same ID.
+   * Returns an ID that distinguishes this transaction from the other open ones. If a Kafka record has no key, the producer derives the event's aggregate ID from this ID. Records without a key therefore keep their order as long as this method returns the same ID for them.
    */
   String id() throws SQLException;
 

@@ -60,11 +60,8 @@ final class ClusterWatch implements AutoCloseable {
   /**
    * One poll of a connector.
    *
-   * @param slot the connector's slot as named in the monitor's configuration; if that names none,
-   *     the slot from the connector's own settings
-   * @param earlierOffset the connector's offset from an earlier poll, which is used only for
-   *     display; it is set only if this poll did not request the offset, because {@link
-   *     OffsetSchedule} found that no request was due
+   * @param slot the connector's slot. It is taken from the monitor's configuration, or from the connector's own settings if the monitor's configuration names no slot
+   * @param earlierOffset the connector's offset from an earlier poll, which is used only for display. The monitor requests the offset only when {@link OffsetSchedule} says that a request is due. This value is null if this poll has made that request
    * @param isAbsent whether the cluster has no connector of this name
    * @param started {@link System#nanoTime} before the first request
    * @param ended {@link System#nanoTime} after the last request
@@ -121,9 +118,7 @@ final class ClusterWatch implements AutoCloseable {
   }
 
   /**
-   * Stores the newest sample of a database server, which is the data that one poll has read from
-   * that server. The next poll of that server's connectors compares their offsets with the slots in
-   * this sample.
+   * Stores the newest sample of a database server. A sample is the data that the monitor has read from the server at one time. When this class next polls the connectors that read from the server, it compares their offsets with the slots in this sample.
    */
   void compareWith(String server, ServerSample sample) {
     matches.see(server, sample);

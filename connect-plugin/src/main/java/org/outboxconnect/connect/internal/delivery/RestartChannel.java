@@ -21,11 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries a task's request for a restart to its connector, and the answer with which the restarted
- * task reports that it has started. A task needs a restart to get a new producer, and only the
- * connector can cause a restart. The task and the connector may run on different workers, but they
- * share the database. Each message is therefore a PostgreSQL notification. The connector ignores
- * notifications from other database roles.
+ * Carries the messages with which a task asks its connector for a restart. A task needs a restart to get a new producer, and only the connector can cause a restart. The task and the connector may run on different workers, but they share the database. Each message is therefore a PostgreSQL notification. The connector ignores notifications from other database roles.
+ *
+ * <p>There are three kinds of message. First, a task sends a <i>request</i>, and the connector restarts its tasks. Each restarted task then sends an <i>answer</i>, which reports that the task has started. The connector acknowledges both requests and answers with a <i>reply</i>. The sender of a request or an answer repeats it until the reply arrives, or until a time limit expires.
  */
 public final class RestartChannel implements AutoCloseable {
 
@@ -42,11 +40,9 @@ public final class RestartChannel implements AutoCloseable {
   private static final int REPLY_SECONDS = 2;
 
   /**
-   * The prefix of the reply that lets a sender stop repeating its message. A standing request,
-   * which is one that is repeated until the tasks have restarted, gets this reply only after the
-   * tasks have answered. The sender has to keep repeating it until then, because the connector's
-   * worker can die first. A connector of release 0.7.0 does not wait for the tasks' answers, and
-   * sends this reply as soon as it gets the request.
+   * The prefix of a reply, which lets a sender stop repeating its message.
+ *
+ * <p>{@link #send} marks each request as <i>standing</i>. The connector replies to a standing request only after the restarted tasks have answered. The connector's worker can die before the restart is complete, so the sender has to keep repeating the request until those answers have arrived. A connector of release 0.7.0 does not wait for the answers, and replies as soon as it gets the request.
    */
   private static final String RECEIVED = "received ";
 

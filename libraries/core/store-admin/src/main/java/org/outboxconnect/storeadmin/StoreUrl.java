@@ -38,8 +38,8 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
    * Reads {@code scheme://user:password@host/database}, or the parameters {@code user} and {@code
    * password} of a JDBC URL. A {@code postgres://} URL becomes a JDBC URL.
    *
-   * @param user if not null, replaces the user in the URL. In the same way, the parameter {@code
-   *     password} replaces the password in the URL
+   * @param user if not null, replaces the user in the URL
+ * @param password if not null, replaces the password in the URL
    * @throws IllegalArgumentException if the URL is malformed. That includes a URL in which a part
    *     of the password could be mistaken for the address
    */

@@ -38,8 +38,7 @@ final class StoreChecks {
 
   /**
    * Recommends an upgrade for each outdated schema. This is only advice, and does not affect the
-   * exit code, because events are still delivered with an earlier schema version. Every upgrade
-   * runs with the earlier schema version for a while, so delivery has to work with that version.
+   * exit code, because events are still delivered with an earlier schema version. That has to be so, because an upgrade replaces the relay before it changes the schema, and the new relay runs on the earlier schema version in between.
    */
   static void versions(StoreAdmin store, Report report) {
     if (report.has(OUTDATED) || report.has("tables-missing")) {

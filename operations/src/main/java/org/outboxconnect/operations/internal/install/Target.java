@@ -40,10 +40,7 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
       return new Target(current, relay, current, inUse);
     } else if (usesSlot) {
       if (Outbox.isUsablePublication(current.publication())) {
-        // Refuse options that would change the outbox's slot, publication or number of shards. This
-        // check is skipped if the current publication has a name that no connector can use. In that
-        // case, install stops later, and tells the user to replace the publication with outboxctl
-        // recover.
+        // Refuse options that would change the outbox's slot, publication or number of shards. This check is skipped if no connector can use the current publication's name, for example because the name has uppercase letters. For such a name, install stops at a later step, and tells the user to replace the publication with outboxctl recover.
         requireSameNames(options, current);
       }
       return new Target(current, relay, current, true);
@@ -91,10 +88,7 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
     } else if (existing != null) {
       return existing;
     }
-    // Do not assume CDC for a table that is already in use. The polling relay of earlier releases
-    // does not register, so it may be reading the table unnoticed. If install created a slot, the
-    // write functions would start to delete each row right after its insert, and the polling relay
-    // would never see those events.
+    // The registry names no relay for this outbox, and the default is CDC. However, the polling relay of earlier releases does not register, so such a relay may be reading the table. If install created a slot, the write functions would start to delete each row right after its insert, and the polling relay would never see those events. So if the table seems to be in use, the user has to choose the relay with --relay.
     if (options.relay != Relay.POLLING
         && database.holds("SELECT to_regclass(?) IS NOT NULL", current.table())) {
       boolean hasRows = database.holds("SELECT EXISTS (SELECT FROM " + current.table() + ")");

@@ -85,10 +85,9 @@ record H2Dialect() implements SqlDialect {
   }
 
   /**
-   * Marks the transaction by its ID, instead of by a savepoint. A savepoint would prove nothing,
-   * because H2 releases even an unknown savepoint without an error. A transaction has an ID only
-   * once it has written, so a mark that is set before the first write always reports that the
-   * transaction is intact.
+   * Returns a mark with which the caller can later check that the same transaction is still open. The default implementation sets a savepoint, and checks that it can release the savepoint. That would prove nothing on H2, which releases even an unknown savepoint without an error. This implementation therefore compares the transaction's ID.
+ *
+ * <p>H2 gives a transaction an ID only at its first write. A mark that is set before that write has no ID to compare, and always reports that the same transaction is still open.
    */
   @Override
   public TransactionMark markTransaction(Connection connection) throws SQLException {

@@ -111,7 +111,7 @@ public final class EventClass {
         .build();
   }
 
-  /** The event type and its earlier names. */
+  /** Returns the event type, followed by its earlier names from the annotation's {@code formerTypes}. The earlier names are left out if this class only inherits the annotation. */
   public List<String> types() {
     List<String> types = new ArrayList<>(List.of(type()));
     if (declarer() == javaType) {

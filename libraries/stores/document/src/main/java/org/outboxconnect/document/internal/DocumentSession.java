@@ -71,8 +71,7 @@ final class DocumentSession implements StoreSession {
     outbox.requireDurable();
     outbox.rehearse();
     Set<String> abandoned = Set.copyOf(store.abandoned);
-    // If the database's reply is lost, begin() throws although it has stored the lease. So until
-    // begin() returns, list the lease as abandoned, which makes the relay's next session remove it.
+    // store.abandoned lists the leases that this relay could not end, so that its next session removes them. Put the new lease on that list until begin() has returned. If the database's reply is lost, begin() throws although it has stored the lease, and no session would end that lease otherwise.
     store.abandoned.add(lease.id);
     lease.begin(store.instance, abandoned);
     store.abandoned.removeAll(abandoned);
@@ -217,9 +216,7 @@ final class DocumentSession implements StoreSession {
       Map<ParkedEntry, Item> loaded =
           ParkedEntry.load(
               outbox, entry -> buckets.contains(entry.bucket()) || entry.hasWrongBucket());
-      // Keep an event that is stored with the wrong bucket if this relay owns either that bucket or
-      // the aggregate's correct bucket. The owner of the correct bucket has to hold back the
-      // aggregate's later events.
+      // An event is parked if its writer has stored it with a bucket other than its aggregate's. Two relays need to know about such an event. One owns the stored bucket. The other owns the aggregate's correct bucket (homeBucket), and has to hold back the aggregate's later events. Remove the event from the result if this relay owns neither bucket.
       loaded
           .entrySet()
           .removeIf(
@@ -244,10 +241,7 @@ final class DocumentSession implements StoreSession {
 
   /**
    * Checks periodically whether a parked event has been published or deleted. A relay that formerly
-   * owned the event's bucket can publish the event, and an operator can delete it. Neither changes
-   * the event's {@link ParkedEntry}, so the entries alone do not reveal this. Each check reads only
-   * one parked event, and the events take turns, so that the cost does not depend on the number of
-   * parked events.
+   * owned the event's bucket can publish the event, and an operator can delete it. Neither action changes the event's {@link ParkedEntry}, so the check has to read the event itself. Each check reads only one parked event, and the next check reads the next one. The cost therefore does not depend on the number of parked events.
    */
   private boolean isOneGone() {
     if (parkedItems.isEmpty() || System.nanoTime() - nextRecheckNanos < 0) {
