@@ -1,11 +1,14 @@
--- Returns the complete ORDER BY list for the waiting rows of an adopted table (see outbox_adopt). These are the existing
--- rows that still have to be sent. outbox_template_backlog and outbox_adoption_trial use the list, which has these parts:
--- 1. The table's own ordering columns, from outbox_template_order.
--- 2. The system column xmin, which orders the transactions that wrote the rows. xmin is ignored if a row's creation time
---    has a fraction of a second. Rows that have the same creation time at that precision come from one transaction, and
---    their xmin can differ merely because that transaction used savepoints.
+-- Returns the complete ORDER BY list for the waiting rows of an adopted table (see outbox_adopt). The waiting rows are the
+-- existing rows that still have to be sent. outbox_template_backlog and outbox_adoption_trial use the list, which has these
+-- parts:
+-- 1. The table's own ordering columns, such as the creation time, from outbox_template_order.
+-- 2. The system column xmin, which orders the transactions that wrote the rows.
 -- 3. The system column cmin, which orders the statements within one transaction.
 -- 4. The row's address, ctid.
+--
+-- xmin is ignored for a row whose creation time has a fraction of a second. If two rows have the same creation time at that
+-- precision, they come from one transaction. Their xmin can still differ if that transaction used savepoints, but it then
+-- does not show the order of the rows. Such rows are ordered by cmin instead.
 CREATE FUNCTION outbox_template_backlog_order(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,16 +1,22 @@
 -- Returns the SQL condition for the rows of an adopted table (see outbox_adopt) that still have to be forwarded to the
--- outbox. outbox_template_backlog selects these rows, and outbox_count_unsent counts them. The condition is "false" unless
--- adoption.backlog says that the unsent events are in the table. In that case, a row has to meet these requirements:
--- - It is waiting, which means that the program that published the table before the adoption would send it.
--- - It does not meet adoption.presumed_sent, the condition for rows that the adoption treats as already sent.
--- - If the adoption lists its forwarded rows in outbox_adoption_rows, the row is not listed there as forwarded.
+-- outbox. outbox_template_backlog selects these rows, and outbox_count_unsent counts them.
 --
--- If the trigger was missing for a while (has_gap), the application may have reused a listed ID for a new event. The row is
--- then also compared with the fingerprint in the list. A fingerprint consists of three hashes. The first covers the
--- aggregate ID and the event type, and must match. The second covers the creation time, and the third covers the payload. A
--- migration of the application's table can change the text of the time or of the payload, so a difference in one of these
--- two is tolerated. If both differ, the row counts as a new event. With send_updates, a different payload alone makes the
--- row a new event.
+-- adoption.backlog says where the unsent events were at the time of the adoption. Unless they were in the table, the
+-- condition is "false". If they were in the table, a row has to meet all of these requirements:
+-- - The row is waiting, which means that the program that published the table before the adoption would send it.
+-- - The row does not meet adoption.presumed_sent, the condition for rows that the adoption treats as already sent.
+-- - The row is not listed as forwarded in outbox_adoption_rows. This requirement applies only to an adoption that keeps
+--   such a list.
+--
+-- It is normally enough to look up the row's ID in that list, because the adopted table's trigger deletes a row's entry
+-- when the row is deleted. But suppose that the trigger was missing for a while (has_gap). The application may then have
+-- deleted a listed row, and reused its ID for a new event. To detect that, the condition also compares the row with the
+-- fingerprint in the list's entry. A fingerprint consists of three hashes: of the aggregate ID and the event type, of the
+-- creation time, and of the payload. A row with a listed ID counts as a new event in these cases:
+-- - Its aggregate ID or its event type differs.
+-- - Both its creation time and its payload differ. A difference in only one of the two is tolerated, because a migration of
+--   the application's table can change the text of the time or of the payload.
+-- - Its payload differs, and the adoption also sends updates of rows (send_updates).
 CREATE FUNCTION outbox_template_unsent(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

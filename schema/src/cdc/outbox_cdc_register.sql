@@ -1,25 +1,35 @@
 -- Registers OutboxCdcSource as the relay of a slot's outboxes, and records changes that were made without the connector's
--- knowledge. The connector calls it at startup, and again at its periodic checks. "messages" says whether the connector
--- reads logical decoding messages. "carries_bytes" says whether it can publish binary payloads and tombstones, and NULL
--- leaves that declaration unchanged.
+-- knowledge. The connector calls this function at startup, and again at its periodic checks. "messages" says whether the
+-- connector reads logical decoding messages. "carries_bytes" says whether the connector can publish binary payloads and
+-- tombstones. If carries_bytes is NULL, the value that an earlier call has recorded stays unchanged.
 --
--- 1. An outbox may still have the default slot name "outbox", although no such slot exists or is recorded. If that outbox
---    has no relay and this slot can deliver its rows, the function assigns this slot and publication to it.
--- 2. The function records a possible gap if the server has been promoted, restored or upgraded since the previous call. It
---    also checks whether the slot has skipped WAL. It then stores the connector's publication and the server's identity in
+-- The steps below use two terms:
+--
+-- - A flag is a row of outbox_fallback. It marks an outbox row as a fallback row, and holds an LSN. The relay publishes the
+--   fallback row before any change at or after that LSN.
+-- - A bookmark is a row of outbox_bookmarks. It records how far a repeated scan has got, so that the next scan need not
+--   start at the beginning.
+--
+-- The function takes these steps:
+--
+-- 1. It assigns the given slot and publication to each outbox that was never given a slot. Such an outbox has no relay, and
+--    still has the default slot name "outbox", although no slot of that name exists or is recorded in outbox_slots. The
+--    outbox is changed only if the given slot can deliver its rows.
+-- 2. It records a possible gap if the server has been promoted, restored or upgraded since the previous call, because that
+--    can undo commits. It also checks whether the slot has skipped WAL that the relay never confirmed, which can be a
+--    possible gap too (see outbox_note_slot_skip). It then stores the connector's publication and the server's identity in
 --    outbox_slots.
--- 3. It renumbers inherited flags. A flag is a row of outbox_fallback that marks a fallback row and holds its LSN. Flags
---    from a restored dump or an upgraded cluster have LSNs of another WAL, and their rows are older than everything in this
---    server's WAL. They therefore get the lowest LSNs, in their existing order. If outbox_fallback is large, a bookmark (a
---    row of outbox_bookmarks) records that this server has examined the flags, so that the table is not scanned at every
---    call.
+-- 3. It gives new LSNs to inherited flags, which are flags from a restored dump or an upgraded cluster. Their LSNs belong
+--    to another WAL, and cannot be compared with this server's LSNs. Their fallback rows are older than everything in this
+--    server's WAL, so the flags get the lowest LSNs, in their existing order. If outbox_fallback is large, the function
+--    stores a bookmark which shows that this server has examined the flags. That saves a scan of the table at every call.
 -- 4. For each outbox, it records a possible gap if the publication has been changed or recreated.
 -- 5. It records the outbox's kind of relay, and the payloads that the connector supports. It takes a lock before it changes
 --    the kind of relay, because a polling relay may be registering at the same time.
--- 6. If the outbox has no baseline and its slots work, the function records a baseline in outbox_marks. The baseline is the
---    value of the column "position" above which the slot has seen every row. outbox_status needs it to count the rows that
---    the slot has missed.
--- 7. It advances the slot's other bookmarks, which store where the connector's repeated scans can start.
+-- 6. It records a baseline in outbox_marks, if the outbox has no baseline yet and its slots work. The baseline is a value
+--    of the outbox's column "position", and the slot has seen every row with a higher position. outbox_status needs the
+--    baseline to count the rows that the slot has missed.
+-- 7. It moves the bookmarks of the slot's other scans forward, such as the bookmark of the search for fallback rows.
 CREATE FUNCTION outbox_cdc_register(slot text, publication text, messages boolean, carries_bytes boolean DEFAULT NULL) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

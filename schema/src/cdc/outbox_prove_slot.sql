@@ -1,14 +1,16 @@
--- Records in outbox_slots.decodable_with that a slot can be decoded with a publication, if there is evidence for that. Up
--- to PostgreSQL 17, decoding fails at any change that was written while the publication did not exist. On those versions,
--- outbox_slot_check therefore distrusts a slot that may be older than its publication, unless this function has recorded
--- the evidence.
+-- Records in outbox_slots.decodable_with that a slot can be decoded with a publication, if there is evidence for that.
+--
+-- Up to PostgreSQL 17, decoding fails at any change that was written while the publication did not exist. A slot that is
+-- older than its publication can contain such changes. On those versions, outbox_slot_check therefore reports a slot as
+-- unusable if the slot may be older than its publication, unless this function has recorded the slot as decodable.
 --
 -- Either of these facts counts as evidence:
--- - The publication is older than all changes that the slot still has to decode. The function compares the publication's
---   xmin with the slot's catalog_xmin to find that out. outbox_cdc_register relies on this comparison.
--- - The caller passes is_new, and outbox_slots records neither another publication nor a decoding failure for the slot.
---   outbox_slot_made passes is_new for a slot that has just been created, and outbox_queue_backlog passes it for a slot
---   that it has just decoded completely.
+-- - The publication is older than all changes that the slot still has to decode. To find that out, the function compares
+--   the publication's xmin with the slot's catalog_xmin. For outbox_cdc_register, which passes is_new = false, this is the
+--   only possible evidence.
+-- - The caller vouches for the slot by passing is_new = true. outbox_slot_made does so for a slot that has just been
+--   created, and outbox_queue_backlog does so for a slot that it has just decoded completely. The function ignores is_new
+--   if outbox_slots already records another publication or a decoding failure for the slot.
 CREATE FUNCTION outbox_prove_slot(slot text, publication text, is_new boolean) RETURNS void
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,9 +1,12 @@
 -- Returns the entries that outbox_held_discards has for a slot and the given event IDs. Such an entry, a "discard",
--- remembers that an operator has discarded or corrected an event. The CDC relay calls this function so that it can omit the
--- original event if the slot sends that event again.
+-- remembers that an operator has discarded or corrected an event. The slot can still send the original event again, and the
+-- CDC relay calls this function so that it can omit that event.
 --
--- The result lsn is the event's LSN as a number. If the event was a fallback row, fallback_of names its outbox as
--- schema.table, and lsn is only an upper bound for the event's LSN. For any other event, fallback_of is NULL.
+-- The result columns tell the relay which changes in the slot an entry applies to:
+-- - Normally, lsn is the event's LSN as a number, and fallback_of is NULL. The entry applies only to the change with that
+--   event ID and that LSN.
+-- - If the event was a fallback row, its exact LSN is unknown, and lsn is only an upper bound. fallback_of then names the
+--   event's outbox as schema.table. The entry applies to every change of that outbox with that event ID and a lower LSN.
 CREATE FUNCTION outbox_cdc_discards_of(slot text, event_ids uuid[]) RETURNS TABLE (lsn bigint, event_id uuid, fallback_of text)
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

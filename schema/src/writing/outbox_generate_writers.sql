@@ -1,25 +1,28 @@
--- Generates the row form and the array form of <table>_append, <table>_write and <table>_emit for the registered relay. The
--- row form is the overload that writes one event, and the array form writes several. "entry" is the outbox's row in
--- outbox_registry. outbox_generate_functions calls this function.
+-- Generates an outbox's write functions <table>_append, <table>_write and <table>_emit, to suit the registered relay. Each
+-- write function gets two overloads: the row form writes one event, and the array form writes several. "entry" is the
+-- outbox's row in outbox_registry. outbox_generate_functions calls this function.
 --
--- A write mode is only a preference. If the relay could not read an event in that mode, the generated function writes the
--- event in a mode that the relay can read. <table>_append always writes rows that stay. The other two functions depend on
--- the registry:
+-- Each write function stands for a write mode, but that mode is only a preference. If the relay could not read an event in
+-- that mode, the generated function writes the event in a mode that the relay can read. <table>_append always writes rows
+-- that stay in the table. What <table>_write and <table>_emit do depends on the registry:
 --
--- - With a polling relay, they also write rows that stay.
--- - They write fallback rows while the relay is 'switching', which means that both kinds of relay have registered. They do
---   the same while the slot is retired, which means dropped on purpose.
--- - In all other cases, they check the slots and then write in their own mode.
+-- - With a polling relay, both functions also write rows that stay.
+-- - If both kinds of relay have registered (entry.relay is 'switching'), both functions write fallback rows. They also
+--   write fallback rows while the slot is retired. A retired slot is a slot that has been dropped on purpose.
+-- - In all other cases, both functions first check that the outbox's slots work. If the slots work, each function writes in
+--   its own mode. If not, it writes fallback rows.
 --
--- A partitioned outbox has no <table>_write. That function may delete its rows by ctid, and a ctid is not unique across
--- partitions.
+-- A partitioned outbox has no <table>_write. That function may use ctid to delete the rows that it has just inserted, and a
+-- ctid is not unique across partitions.
 --
--- <table>_emit writes logical decoding messages only if the relay reads them. The outbox must also have only one shard,
--- because every shard would publish every message. Finally, no constraint of the table may read a column that a message
--- lacks, because the message could not be checked against that constraint. If one of these conditions is not met,
--- <table>_emit writes rows.
+-- <table>_emit writes logical decoding messages only if all of these conditions are met, and writes rows otherwise:
 --
--- On PostgreSQL 15 and later, the generated _write and _emit functions set stats_fetch_consistency to none. Their check of
+-- - The relay reads such messages.
+-- - The outbox has only one shard. With several shards, every shard would publish every message.
+-- - No constraint of the table reads a column that a message lacks. A message could not be checked against such a
+--   constraint.
+--
+-- On PostgreSQL 15 and later, <table>_write and <table>_emit set stats_fetch_consistency to none, because their check of
 -- the slots reads each slot's statistics. Without that setting, a long transaction would keep seeing the statistics as it
 -- first read them.
 CREATE FUNCTION outbox_generate_writers(entry outbox_registry) RETURNS void

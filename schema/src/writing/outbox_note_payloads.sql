@@ -1,12 +1,13 @@
--- Records which events a relay can publish, and regenerates the write functions if that has changed. outbox_cdc_register
--- and outbox_polling_register call this function when a relay registers. relay_name is the slot name of a CDC relay, or
--- 'polling relay' for every polling relay.
+-- Records which kinds of event a relay can publish. The write functions refuse the other kinds, so this function
+-- regenerates the write functions if the recorded kinds have changed. outbox_cdc_register and outbox_polling_register call
+-- this function when a relay registers. relay_name is the slot name of a CDC relay, or 'polling relay' for every polling
+-- relay.
 --
 -- 1. carries_bytes says whether the relay can publish binary payloads and tombstones, which are records with a null value.
---    The function stores the answer in outbox_registry. If carries_bytes is NULL, it leaves the stored answer unchanged.
--- 2. The function records the relay's explicit topics, which are the topics that a writer may name for an event. The relay
---    passes them as a comma-separated list in the PostgreSQL setting outbox.explicit_topics. If that setting is missing,
---    the recorded list is empty.
+--    The function stores that value in outbox_registry. If carries_bytes is NULL, the stored value stays unchanged.
+-- 2. The function records the relay's explicit topics. These are the topics that a writer may name for an event, instead of
+--    the topic that the aggregate type selects. The relay passes them as a comma-separated list in the PostgreSQL setting
+--    outbox.explicit_topics. If that setting is missing, the recorded list is empty.
 CREATE FUNCTION outbox_note_payloads(outbox regclass, relay_name text, carries_bytes boolean) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

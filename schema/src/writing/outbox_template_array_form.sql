@@ -2,26 +2,32 @@
 -- calls this function. "entry" is the outbox's row in outbox_registry, "parts" has the values for the {{placeholders}}, and
 -- "statements" is the code that writes the events.
 --
+-- A writer can name an explicit topic for an event, but only a topic that the relay lists. The column "payload" then holds
+-- an envelope, which is a JSON object with the topic and the actual payload. The writer repeats the topic in the header
+-- __connect.outbox.topic, only so that the write function can check it.
+--
 -- The generated body takes these steps:
 --
 -- 1. It refuses a read-only transaction, which includes every transaction on a standby. The check is needed because
 --    PostgreSQL itself would allow a logical decoding message (a WAL message) in a read-only transaction.
--- 2. It checks that the six arrays have the same length, and replaces each NULL among the IDs with a new ID.
--- 3. It checks each event that has an explicit topic, which is a topic that the writer names. The header
---    __connect.outbox.topic only says which topic to check against the relay's list, so the body removes that header before
---    the event is stored. If such an event has a JSON payload, the body also checks the payload's size (check_size). The
---    table's default constraint would allow this row the higher limit that is meant for binary payloads in Base64.
--- 4. If the outbox does not accept binary payloads and tombstones, the body refuses each event that has the header
---    __connect.outbox.payload, which marks them (refuse_binary).
--- 5. It runs the statements. They can rely on six arrays of the same length, no NULL among the IDs, and no header that
---    names a topic.
+-- 2. It checks that its six array arguments have the same length, and replaces each NULL among the IDs with a new ID.
+-- 3. It refuses an explicit topic that the relay does not list. It removes the header __connect.outbox.topic, so that the
+--    header is not stored.
+-- 4. If an envelope contains a JSON payload, the body checks the payload's size (check_size). The table's default
+--    constraint on the size is not enough here. Every row with an envelope is marked as binary, so the constraint would
+--    apply the higher limit that is meant for binary payloads in Base64.
+-- 5. The header __connect.outbox.payload marks a binary payload or a tombstone. If the outbox does not accept such events,
+--    the body refuses each event that has this header (refuse_binary).
+-- 6. It runs the code in "statements". That code can rely on six arrays of the same length, no NULL among the IDs, and no
+--    header that names a topic.
 --
--- Steps 3 and 4 first search the text of the headers for the header's name, which is cheaper than parsing the JSON.
--- However, JSON can spell any character of a name as a Unicode escape. So the body also parses the headers if they contain
+-- Parsing the JSON of the headers costs more than searching their text. So steps 3 and 5 first search the text for the name
+-- of the header that they need, and parse the JSON if they find that name. However, JSON can spell any character of a name
+-- as a Unicode escape, and the search would miss such a name. The body therefore also parses the headers if they contain
 -- such an escape (has_escape).
 --
--- The generated body must keep the following text, because the tools of earlier releases find an outbox by it:
--- "coalesce(given.id, SCHEMA.outbox_uuidv7()".
+-- The tools of earlier releases find an outbox by searching the source of its write functions for the following text, so
+-- the generated body must keep it: "coalesce(given.id, SCHEMA.outbox_uuidv7()".
 CREATE FUNCTION outbox_template_array_form(entry outbox_registry, parts jsonb, statements text) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,19 +1,20 @@
--- Returns the body of a write function's row form, which is the overload that writes one event. outbox_create_writer calls
--- this function. "entry" is the outbox's row in outbox_registry, "parts" has the values for the {{placeholders}}, and
--- "statements" is the code that writes the event.
+-- Returns the body of a write function's row form, which is the overload that writes one event. The other overload, the
+-- array form, writes several events. outbox_create_writer calls this function. "entry" is the outbox's row in
+-- outbox_registry, "parts" has the values for the {{placeholders}}, and "statements" is the code that writes the event.
 --
--- Nearly every call writes one event, so for speed this form builds no arrays. Each PL/pgSQL statement costs microseconds,
--- so a single IF tests for all special cases, and an ordinary call goes straight on to the statements. The special cases
--- are:
+-- Nearly every call writes one event, so for speed the row form builds no arrays. Each PL/pgSQL statement costs
+-- microseconds, so a single IF tests for all special cases, and an ordinary call goes straight on to the code in
+-- "statements". The body handles the special cases in this order:
 --
--- 1. The ID or the headers are NULL. The body replaces them with their defaults.
--- 2. The event has an explicit topic, which is a topic that the writer names. The header __connect.outbox.topic only says
---    which topic to check against the relay's list. If the topic is accepted and the payload is not too large, the body
---    removes that header, so that it is not stored.
--- 3. The call may have to be refused (is_for_array_form). That is so if the transaction is read-only, if step 2 has left
---    the header in place, or if the event is binary or a tombstone and the outbox does not accept those. The body passes
---    such a call to the array form, which is the overload for several events. The array form then decides, and reports the
---    reason for a refusal.
+-- 1. If the ID or the headers are NULL, the body replaces them with their defaults.
+-- 2. A writer can name an explicit topic for an event, but only a topic that the relay lists. That topic is stored with the
+--    payload. The writer repeats it in the header __connect.outbox.topic, only so that the body can check it. If the topic
+--    is accepted and the payload is not too large, the body removes that header, so that the header is not stored. If
+--    either check fails, the header stays.
+-- 3. The body passes a call that may have to be refused to the array form, which decides, and reports the reason for a
+--    refusal. The condition is_for_array_form selects these calls. It is true if the transaction is read-only, or if the
+--    topic's header is still there after step 2. It is also true for a binary payload or a tombstone, if the outbox does
+--    not accept such events.
 CREATE FUNCTION outbox_template_row_form(entry outbox_registry, parts jsonb, statements text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -269,10 +269,7 @@ public final class UninstallCommand extends Subcommand {
   }
 
   /**
-   * Plans to drop the slots. Without {@code --discard-undelivered}, the step first copies any
-   * events that are still in the slot into the outbox table. An event that was written after the
-   * connectors were stopped is therefore not lost. If the step finds such an undelivered event in
-   * the table, it fails the command before any table is dropped.
+   * Plans to drop the slots. A slot can still contain events that were written after the connectors were stopped. Without {@code --discard-undelivered}, the step therefore copies such events into the outbox table before it drops the slot. If the outbox table then contains undelivered events, the step fails the command. No table has been dropped at that point, so the events are not lost.
    */
   private void planSlots(
       Plan plan, Context context, List<Outbox> withSlots, Undelivered undelivered) {

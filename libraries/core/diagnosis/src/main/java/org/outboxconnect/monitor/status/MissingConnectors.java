@@ -13,9 +13,7 @@ import org.outboxconnect.monitor.sample.RelayStatus;
 import org.outboxconnect.monitor.verdict.ConnectorRules;
 
 /**
- * Reports connectors that are missing. A slot or a polled outbox is reported if nothing reads it,
- * and if its connector does not exist in Kafka Connect. The second condition is not enough on its
- * own, because the monitor may just have been given a wrong connector name.
+ * Reports connectors that are missing. It is not enough that Kafka Connect has no connector of the expected name, because the monitor may have been given a wrong name. A connector is therefore reported only if, in addition, nothing reads its slot or its polled outbox. The subject of the finding is that slot or outbox.
  */
 final class MissingConnectors {
 
@@ -68,9 +66,9 @@ final class MissingConnectors {
 
   /**
    * Returns the missing connector that should read the slot. If {@code slot} is null, it returns
-   * the missing polling connector. The candidates are the server's monitored connectors that have
-   * this slot, and those whose slot and state are both unknown. The result is empty unless Kafka
-   * Connect has reported that none of the candidates exists.
+   * the missing polling connector.
+   *
+   * <p>The method considers the server's monitored connectors that have this slot. It also considers those whose slot and state are both unknown, because they might have this slot. It returns one of these candidates only if Kafka Connect has reported all of them as missing. Otherwise, the result is empty.
    */
   private Optional<ConnectorStatus> absent(String server, @Nullable String slot) {
     List<ConnectorStatus> candidates =

@@ -8,12 +8,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Keeps relays of earlier releases away from buckets that have held events. A <i>held</i> event is
- * a waiting event that has been moved out of the range that normal polls read. Earlier releases
- * cannot see such an event, so they would send the later events of its aggregate first. The {@link
- * SharedState} lists the relays as its <i>members</i>, each with its buckets. The fence is an
- * additional member that stands for no real relay. To an earlier release, the fence looks like a
- * relay that never expires and that owns the buckets with held events.
+ * Keeps relays that run an earlier release of Outbox Connect away from buckets that have held events.
+ *
+ * <p>A <i>held</i> event has to wait, for example behind a parked event, and has therefore been moved out of the range that normal polls read. In some stores, a relay of an earlier release cannot see such an event, so it would send the later events of the same aggregate first.
+ *
+ * <p>The relays of an outbox divide the buckets through the {@link SharedState}. That state lists the relays as its <i>members</i>, each with its buckets. The <i>fence</i> is an additional member that stands for no real relay. To a relay of an earlier release, the fence looks like another relay that never expires and that owns the buckets with held events.
  */
 final class Fence {
 
@@ -21,10 +20,9 @@ final class Fence {
   static final String MEMBER = "held-events";
 
   /**
-   * The fence's timeout. A member is removed if it does not renew its {@link Lease} within its
-   * timeout, and the fence never renews, so its timeout is ten years. The outbox's status still
-   * does not list the fence as a running relay, because the fence's time of renewal is the epoch
-   * (1970), which is more than ten years ago.
+   * The fence's timeout, which is ten years. The relays remove a member that does not renew its {@link Lease} within its timeout. The fence never renews, so it needs a very long timeout.
+ *
+ * <p>Despite this timeout, the outbox's status does not list the fence as a running relay. The status goes by the stored time of a member's last renewal. For the fence, that time is the epoch (1970), which is more than ten years ago.
    */
   private static final long TIMEOUT_MILLIS = TimeUnit.DAYS.toMillis(3_650);
 
@@ -41,8 +39,7 @@ final class Fence {
 
   /**
    * Marks the events as held. If the store hides held events from earlier releases, this method
-   * first adds the events' buckets to the fence. The events are then marked only if the shared
-   * state has not changed since, which proves that the fence still exists.
+   * first adds the events' buckets to the fence. It then marks the events only if the shared state has not changed in the meantime. An unchanged state proves that the fence still exists.
    */
   void hold(List<Item> items) {
     if (!outbox.hidesHeld()) {

@@ -39,11 +39,9 @@ public final class Attributes {
   public static final String CONFLICT = "TransactionConflict";
 
   /**
-   * The offset that marks an event as held, which means that the event has to wait. The offset is
-   * added to the attribute {@code pending}, which normally holds the event's bucket. The new value
-   * moves the event to another partition of the index of unpublished events, where normal polls do
-   * not look. Every release of Outbox Connect reads only the low 64 bits of {@code pending}, and so
-   * still gets the correct bucket.
+   * The number that is added to an event's attribute {@code pending} to mark the event as held. A <i>held</i> event has to wait, for example behind a parked event.
+ *
+ * <p>The attribute {@code pending} normally contains the event's bucket, and selects the event's partition in the index of unpublished events. Adding this number therefore moves the event to another partition, which normal polls do not read. Every release of Outbox Connect takes the bucket from the low 64 bits of {@code pending}, and adding 2^64 leaves those bits unchanged.
    */
   private static final BigDecimal HELD = BigDecimal.valueOf(2).pow(64);
 
@@ -94,7 +92,7 @@ public final class Attributes {
     return item.key().split(" ", 2)[1];
   }
 
-  /** Whether the action that this reason belongs to has caused its transaction to be cancelled. */
+  /** Whether an action has caused its transaction to be cancelled. DynamoDB returns one reason for each action of a cancelled transaction, even for the actions that did not fail. */
   public static boolean hasFailed(CancellationReason reason) {
     return reason.code() != null && !reason.code().equals("None");
   }

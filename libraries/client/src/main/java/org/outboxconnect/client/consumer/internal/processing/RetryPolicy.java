@@ -47,9 +47,7 @@ record RetryPolicy(int maxAttempts, Backoff backoff) {
   }
 
   /**
-   * Returns how many attempts to count for a record that was the only one being processed during a
-   * crash. This is 1, or 0 if only one attempt is allowed. The crash alone must not use up all
-   * attempts, because the process may have been killed from outside.
+   * Returns how many of a record's attempts a crash uses up, if the consumer was processing only that record when it crashed. The record may have caused the crash, so the result is normally 1. However, the process may also have been killed from outside, so the crash alone must not use up all attempts. The result is therefore 0 if only one attempt is allowed.
    */
   int attemptsForCrash() {
     return Math.min(1, maxAttempts - 1);
@@ -76,10 +74,9 @@ record RetryPolicy(int maxAttempts, Backoff backoff) {
   }
 
   /**
-   * Whether the connection broke in the handler, or the handler exceeded a limit of its database
-   * session, such as the number of locks. Such a failure is treated as transient only a few times.
-   * If the failure happens every time, the handler must be its cause. A database outage would look
-   * different, because the connections would fail before the handler gets them.
+   * Whether a failure is a <i>break</i>: the connection broke while the handler was running, or the handler exceeded a limit of its database session, such as the number of locks.
+ *
+ * <p>A database outage can cause a break, so the first few breaks are treated as transient. But while an outage lasts, each retry fails before the handler gets a connection, and that failure is not a break. If the breaks continue, the handler must therefore be their cause, and they count as attempts.
    */
   private static boolean isBreak(Exception failure) {
     return failure instanceof HandlerFailure handler
