@@ -3,12 +3,14 @@
 -- arguments, and returns the result without storing it. It raises an error if the table cannot be adopted or an argument is
 -- invalid.
 --
--- "constants" is a JSON object with the values for aggregate_type and event_type that the caller has given instead of
--- columns. The remaining arguments are those of outbox_adopt. An argument that is NULL keeps its stored value.
+-- The caller of outbox_adopt can give aggregate_type and event_type a fixed value, instead of reading them from a column.
+-- "constants" is a JSON object with those fixed values. The remaining arguments are those of outbox_adopt. If an argument
+-- is NULL, the stored setting stays in effect.
 --
--- The stored order_by can name a column that is gone. Unless the caller has given a new order_by, the function then clears
--- the stored value instead of failing. The question of how to order the rows is then open again, so outbox_adopt can ask
--- the operator for order_by as it does for a new table.
+-- The setting order_by names the columns by which the table's existing rows are sorted before they are sent. The table may
+-- have lost one of those columns since the setting was stored. If the caller has not given a new order_by, the function
+-- then clears the setting instead of failing. outbox_adopt can then ask the operator how to order the rows, as it does for
+-- a table that is adopted for the first time.
 CREATE FUNCTION outbox_map_adoption(
   source regclass, outbox regclass, constants jsonb, columns jsonb, header_columns text[], waiting text, order_by text)
 RETURNS outbox_adoptions
@@ -213,10 +215,13 @@ COMMENT ON FUNCTION outbox_adoption_order(regclass, text) IS 'Private: checks an
 -- adoption with the normalized condition in adoption.waiting, and with the columns that the condition reads in
 -- adoption.waiting_columns. outbox_map_adoption calls this function.
 --
--- To check the condition, the function makes it the predicate of a partial index on an empty copy of the table. PostgreSQL
--- accepts an index predicate only if it is immutable and reads only its own row, which is also what the forwarding trigger
--- needs. PostgreSQL then prints the predicate in a form that does not depend on the settings of the caller's session.
--- Finally, the function raises and catches the private SQLSTATE OB001, which rolls back the copy and its index.
+-- The trigger that forwards the table's inserts to the outbox needs a condition that is immutable and reads only one row.
+-- PostgreSQL requires the same of the predicate of a partial index, so the function lets PostgreSQL do the check:
+--
+-- 1. It creates an empty copy of the table, and a partial index on the copy with the condition as its predicate.
+-- 2. It reads the predicate back as the normalized condition. PostgreSQL prints the predicate in a form that does not
+--    depend on the settings of the caller's session.
+-- 3. It raises and catches the private SQLSTATE OB001, which rolls back the copy and its index.
 CREATE FUNCTION outbox_adoption_condition(INOUT adoption outbox_adoptions, waiting text)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

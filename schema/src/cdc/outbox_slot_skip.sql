@@ -1,10 +1,11 @@
--- Returns a message if a slot has skipped WAL, and NULL if it has not. A slot has skipped WAL if it is ahead of
--- outbox_slots.relay_lsn, the highest LSN that the relay has confirmed. That happens when the slot is recreated, or
--- advanced by another program. The function changes nothing. outbox_status reports its message, and outbox_note_slot_skip
--- acts on it.
+-- Returns a message if a slot has skipped WAL, and NULL if it has not. The column outbox_slots.relay_lsn holds the highest
+-- LSN that the relay has confirmed. A slot has skipped WAL if its confirmed_flush_lsn is ahead of relay_lsn. That happens
+-- when the slot is recreated, or advanced by another program. This function changes nothing. The view outbox_status shows
+-- the message, and outbox_note_slot_skip records the consequences of the skip, such as a possible gap.
 --
--- The relay updates relay_lsn first, and then confirms the LSN to the slot. This function reads the slot first and
--- relay_lsn second, so that it cannot mistake a concurrent confirmation for skipped WAL.
+-- The relay may confirm an LSN while this function runs. The relay updates relay_lsn first, and then confirms the LSN to
+-- the slot. This function reads in the opposite order: the slot first, and relay_lsn second. If it sees the slot's new
+-- position, it therefore also sees the new relay_lsn, and does not mistake the confirmation for skipped WAL.
 CREATE FUNCTION outbox_slot_skip(slot text) RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,10 +1,14 @@
--- Returns whether there are safety copies of events that a slot can no longer deliver. admin/3_slot.sql calls it to find
--- out whether it has to restore copies.
+-- Returns whether there are safety copies of events that a slot can no longer deliver. admin/3_slot.sql calls this function
+-- to find out whether copies have to be restored.
 --
--- If the slot is missing or invalidated, every copy counts. If the slot has been recreated, or advanced by another program,
--- the copies before its confirmed_flush_lsn count. In all other cases, the copies before outbox_copying.read_from count,
--- which is the LSN since which the slot has skipped nothing. If read_from is not known, confirmed_flush_lsn takes its
--- place.
+-- Each copy has an LSN that shows where its event lies in the WAL. The state of the slot determines which events are lost:
+--
+-- - If the slot is missing or invalidated, the events of all copies count as lost.
+-- - If the slot has been recreated, or advanced by another program, the events before its confirmed_flush_lsn count as
+--   lost.
+-- - Otherwise, the slot works, but may have skipped WAL in the past. outbox_copying.read_from is the LSN since which the
+--   slot has skipped nothing, so only the events before read_from count as lost. If read_from is not known, the function
+--   uses confirmed_flush_lsn instead.
 CREATE FUNCTION outbox_has_lost_copies(slot text) RETURNS boolean
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,4 @@
--- Holds the events that Kafka has not acknowledged, but that the slot may advance past because they are stored here. The
+-- Holds events that Kafka has not acknowledged yet. Because the events are stored here, the slot may advance past them. The
 -- CDC relay (OutboxCdcSource) stores parked and held events in this table, and outboxctl spill stores spilled events.
 --
 -- - place is the event's sequence number, which rises in the order in which the slot delivers events. Spilled events are
@@ -6,15 +6,17 @@
 -- - event_id is the event's ID. A malformed logical decoding message contains no event, so it gets a generated substitute
 --   ID.
 -- - lsn lets the relay recognize the event if the slot sends ("repeats") it again, for example after a restart. It is NULL
---   for a fallback row, which the relay reads from the outbox table.
--- - stored_lsn is set for a fallback row, and is the end of the WAL at the time when the row was stored here. The slot may
---   also deliver the insert of that row. This duplicate, "the slot's copy", has an LSN before stored_lsn.
+--   for a fallback row, because the relay reads such a row from the outbox table and not from the slot.
+-- - stored_lsn is set only for a fallback row. It is the end of the WAL at the time when the relay stored the event here.
+--   The insert of the fallback row into the outbox table is in the WAL too, so the slot may deliver the same event a second
+--   time. This duplicate, "the slot's copy", can be recognized because its LSN is before stored_lsn.
 -- - aggregate_hash is a hash of the aggregate type and ID. It does not change if an operator corrects those values. Events
 --   with the same hash are sent in the order of place.
 -- - is_refused is true if the event has caused the Kafka Connect task to fail, through an error in Kafka, an SMT or a
 --   converter. It stays true when an operator releases the event for a retry.
--- - holds_topic is true if this event caused such a failure within ten minutes after another event of the same topic did.
---   All events of the topic then wait for as long as this event is parked.
+-- - holds_topic is true if all events of the topic have to wait for as long as this event is parked. Suppose that event A
+--   makes the task fail and is parked. Within ten minutes, while A is still parked, event B of the same topic also makes
+--   the task fail. holds_topic is then set for B.
 -- - column_names, column_types and column_texts contain those columns of the outbox row that the publication includes. For
 --   a malformed logical decoding message, they contain the message's prefix and content instead.
 -- - change is the raw pgoutput message of a spilled event. For an Insert message, the column "relation" has the Relation
@@ -107,15 +109,17 @@ COMMENT ON COLUMN outbox_held_slots.is_served IS
   'Whether the connector that wrote the latest heartbeat releases held events.';
 COMMENT ON COLUMN outbox_held_slots.session_place IS 'last_place when relay_session began.';
 
--- Remembers the events that an operator has discarded or corrected. The slot, or the events that were spilled from it, can
--- deliver ("repeat") the original event again, and the relay must then omit it. For a corrected event, the relay sends the
--- corrected version in outbox_held instead.
+-- Remembers the events that an operator has discarded or corrected. The slot can deliver ("repeat") the original event
+-- again, and the original can also be among the spilled events. The relay must then omit the original. For a corrected
+-- event, the relay sends the corrected version in outbox_held instead.
 --
--- An entry normally matches only the change with the same event ID and LSN. If an operator later replays the event, the new
--- change has another LSN, and is published.
+-- An entry normally matches only the change with the same event ID and LSN. An operator can still have the event sent
+-- later, with outboxctl replay. The replayed event has another LSN, so it does not match the entry, and is published.
 --
--- A fallback row has no LSN. Its entry names the outbox in fallback_of, and has the value of outbox_held.stored_lsn in lsn.
--- That entry matches every change of that outbox with the same event ID and a lower LSN.
+-- A fallback row has no LSN, because the relay reads it from the outbox table. The slot may still deliver the insert of
+-- that row, at an LSN below the event's outbox_held.stored_lsn. The entry for a fallback row therefore has stored_lsn in
+-- its column lsn, and names the outbox in fallback_of. Such an entry matches every change of that outbox with the same
+-- event ID and a lower LSN.
 CREATE TABLE outbox_held_discards (
   slot_name text NOT NULL,
   lsn pg_lsn NOT NULL,

@@ -3,11 +3,13 @@
 --
 -- - "since" is the start of the period. Every event up to that time had been delivered.
 -- - "until" is the end of the period. The gap does not affect later events.
--- - "noted_at" is the value that outbox_registry.possible_gap_at had when "until" was written. If the two times differ,
---   another gap has been recorded without updating this row. The period then ends at possible_gap_at instead of "until".
+-- - "noted_at" shows whether "until" is still up to date. Every function that records a gap stores the current time in
+--   outbox_registry.possible_gap_at. Only outbox_record_gap also updates "until", and it stores that same time in noted_at.
+--   If possible_gap_at differs from noted_at, another function has therefore recorded a gap since. The period then ends at
+--   possible_gap_at instead of "until".
 --
--- These times have their own table instead of new columns in outbox_registry. Adding a column there would break the cached
--- plans of open database sessions, and would have to wait for a running pg_dump.
+-- These times have their own table instead of new columns in outbox_registry. Adding a column to outbox_registry would
+-- break the cached plans of open database sessions, and would have to wait for a running pg_dump.
 CREATE TABLE outbox_gap_starts (
   outbox_table regclass PRIMARY KEY,
   since        timestamptz NOT NULL,
@@ -21,12 +23,14 @@ COMMENT ON COLUMN outbox_gap_starts.until IS
   'Later events are not missing. It applies while noted_at equals the registry''s possible_gap_at.';
 
 -- Records when each slot was last retired. To retire a slot means to save its undelivered events in tables, and then to
--- drop the slot on purpose. outbox_forget_slots writes the row. outbox_cdc_precedes_retirement reads it, to recognize a
--- connector's offset from before the retirement.
+-- drop the slot on purpose. outbox_forget_slots writes the row. The moment of the retirement is stored both as an LSN
+-- (wal_end) and as a time (retired_at). Both values come from the server that had the slot.
 --
--- The moment is stored both as an LSN (wal_end) and as a time (retired_at). Both values come from the server that had the
--- slot. The database may later move to another server, for example through a failover or a restore. If the moved database
--- contains this row, it also contains everything that the original server had committed before the row.
+-- The database may later move to another server, for example through a failover or a restore, and such a move can undo
+-- transactions. A connector therefore has to know whether the transaction of its stored offset has survived. If the moved
+-- database contains this row, it also contains everything that the original server had committed before the row. So if the
+-- offset is from before the retirement, the offset's transaction has survived. outbox_cdc_precedes_retirement compares the
+-- offset with this row.
 CREATE TABLE outbox_retirements (
   slot_name  text PRIMARY KEY,
   wal_end    pg_lsn NOT NULL,

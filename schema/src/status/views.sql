@@ -5,11 +5,8 @@
 --   "switching" once both a CDC relay and a polling relay have registered.
 -- - slot_name and publication_name are the names in outbox_registry. If the outbox has several shards, each shard's slot
 --   and publication have that name plus a suffix for the shard. The column slots lists the full names of the slots.
--- - max_event_age is an upper bound on the age of the undelivered events. Under CDC, the view cannot see the events that
---   wait in the WAL, so it uses heartbeats. Events that were committed before a delivered heartbeat have left the slot too.
---   The view takes the newest delivered heartbeat of the slowest shard, the oldest fallback row and the oldest event in
---   outbox_held, and reports the age of the oldest of the three. Even on an idle outbox, that age can reach two heartbeat
---   intervals.
+-- - max_event_age is an upper bound on the age of the undelivered events. The paragraph after this list explains how it is
+--   computed under CDC.
 -- - relay_delay is computed like max_event_age, but ignores fallback rows and parked events. It includes spilled events,
 --   and held events, which wait behind a parked event or for their topic to become available.
 -- - heartbeat_age shows whether the CDC relays still write heartbeats. The view takes the newest heartbeat of each shard,
@@ -18,9 +15,19 @@
 --   also names that period.
 -- - quarantined_events counts how often an event was quarantined. An event that the relay sends to the quarantine topic
 --   twice is counted twice.
--- - unfinished_check names a problem that has been neither found nor ruled out, because there are too many unpublished rows
---   to examine at once. Its only value is rows_missed, the problem code for RETAINED rows that the relay never read from
---   the slot. The CDC connector continues the search for such rows, and examines another 1,000 rows with each heartbeat.
+-- - unfinished_check is either rows_missed or NULL. rows_missed is the problem code for RETAINED rows that the relay never
+--   read from the slot. The search for such rows cannot finish at once if the outbox has too many unpublished rows. The
+--   column shows rows_missed while the search has neither found the problem nor ruled it out. The CDC connector continues
+--   the search, and examines another 1,000 rows with each heartbeat.
+--
+-- Under CDC, the view cannot see the events that wait in the WAL, so it estimates their age from heartbeats. A slot
+-- delivers in commit order. Once it has delivered a heartbeat, every event that is still in the slot was committed after
+-- that heartbeat. max_event_age is therefore the greatest of these three ages:
+--
+-- 1. The age of the newest heartbeat that the slowest shard has delivered. Even on an idle outbox, this age can reach two
+--    heartbeat intervals.
+-- 2. The age of the oldest fallback row.
+-- 3. The age of the oldest event in outbox_held.
 CREATE VIEW outbox_status AS SELECT * FROM outbox_home.outbox_read_status();
 
 COMMENT ON VIEW outbox_status IS

@@ -55,10 +55,7 @@ final class ChainRules {
   }
 
   /**
-   * Validates an SMT or predicate of this project by calling its {@code configure} method. It also
-   * reports a plugin that Connect cannot load, because its class is not set or is an unknown class
-   * in our package. Returns true in both cases, because the plugin then needs no further checks.
-   * Returns false for any other plugin.
+   * Checks an SMT or predicate, and returns true if it needs no further checks. There are three cases: <ul> <li>The plugin is one of this project's. This method validates it by calling its {@code configure} method, and returns true. <li>The plugin's class is not set, or is an unknown class in our package. This method reports that Connect cannot load the plugin, and returns true. <li>For any other plugin, this method returns false. </ul>
    */
   private static boolean configure(Setup setup, Plugin smt) {
     Configurable plugin =

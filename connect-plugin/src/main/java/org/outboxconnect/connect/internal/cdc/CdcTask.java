@@ -57,8 +57,7 @@ public final class CdcTask extends SourceTask {
   public CdcTask() {}
 
   /**
-   * Opens a database connection with the connector's login. The connector also uses this method for
-   * its {@code RestartChannel}, through which a task asks the connector for a restart.
+   * Opens a database connection with the connector's login. {@code OutboxCdcSource} calls this method too, for example to listen on the {@code RestartChannel}. A task uses that channel to ask its connector for a restart, by sending a PostgreSQL notification.
    */
   public static Connection connect(CdcConfig config) throws SQLException {
     return CdcConnection.connect(config, config.driverProperties());

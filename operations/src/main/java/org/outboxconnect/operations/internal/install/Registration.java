@@ -72,9 +72,7 @@ public final class Registration {
     if (lost.isEmpty()) {
       return;
     }
-    // Register all outboxes in one transaction, so that an interruption cannot leave the registry
-    // partly filled. This method repairs only an empty registry, so a later run would not add the
-    // remaining outboxes.
+    // Register all outboxes in one transaction. With separate transactions, an interruption could leave the registry partly filled. A later run would not add the remaining outboxes, because this method repairs only an empty registry.
     StringBuilder sql = new StringBuilder();
     for (Outbox outbox : lost) {
       sql.append(outbox.registration()).append('\n');
@@ -113,9 +111,7 @@ public final class Registration {
   }
 
   /**
-   * Plans to give the outboxes of a copied database a new slot name. The copied registry still
-   * names the slot of the original database, so the step also deletes what the copy's tables have
-   * recorded about that slot.
+   * Plans to give the outboxes of a copied database a new slot name. After the copying, the registry still names the slot of the original database, and other tables still hold that slot's state, such as its heartbeats. The planned step registers the new name, and deletes that state from the copied database.
    */
   static void planDetach(Plan plan, Outbox selected, ConnectorOptions options) throws SQLException {
     PostgresDatabase database = plan.context().database();

@@ -5,11 +5,9 @@ import java.util.Optional;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 
 /**
- * The CDC relay's access to the database, through one connection to one server. Each session of the
- * relay (the class {@code Session}) has its own instance. A session lasts from connecting until a
- * failure. An instance never reconnects, so its results cannot mix the states before and after a
- * restore or a failover. After a failure, the instance is of no further use. Threads may share an
- * instance.
+ * The CDC relay's access to the database, through one connection to one server. Threads may share an instance.
+ *
+ * <p>A <em>session</em> of the relay (the class {@code Session}) begins when the relay connects, and lasts until a failure. Each session has its own instance of this interface. An instance never reconnects, and is of no further use after a failure. Its results therefore cannot mix the database's state before a restore or a failover with the state afterwards.
  */
 public interface CdcStore extends AutoCloseable {
 
@@ -19,9 +17,7 @@ public interface CdcStore extends AutoCloseable {
   }
 
   /**
-   * Runs the work, and lets each of its statements wait at most 100 ms for a lock. A longer wait
-   * would delay new events, because the relay has to run queries on the same connection before it
-   * sends them.
+   * Runs the work, and lets each of its statements wait at most 100 ms for a lock. Before the relay sends new events, it has to run queries on the same connection. A longer wait would therefore delay those events.
    *
    * @return false if the work has ended early because it could not get a lock. This instance is
    *     still usable in that case
@@ -35,9 +31,7 @@ public interface CdcStore extends AutoCloseable {
   Findings register() throws SQLException;
 
   /**
-   * Writes a heartbeat row, which the relay later reads from the slot. This method also records how
-   * far Kafka has acknowledged the stream. That progress is recorded as a commit time, and writers
-   * store safety copies while this time lies too far in the past.
+   * Writes a heartbeat row, which the relay later reads from the slot. This method also stores the commit time up to which Kafka has acknowledged every record. If that time lies too far in the past, the relay is behind, and writers then store safety copies of their events.
    *
    * @param acknowledgedMicros the commit time of the newest heartbeat up to which Kafka has
    *     acknowledged every record, or 0
@@ -70,8 +64,7 @@ public interface CdcStore extends AutoCloseable {
   Probes probes();
 
   /**
-   * Makes a session the only one that may add to the held events of an installation, which is a
-   * schema in which the outbox migrations ran.
+   * Returns access to the held events of an installation, and makes the given session the only one that may add to those events. An installation is a schema in which the outbox migrations ran.
    */
   HeldStore takeHeld(String installation, String session) throws SQLException;
 

@@ -32,8 +32,7 @@ final class WalDirectoryCache {
     }
     Reading<WalDirectory> found = session.ask(ServerProbes::walDirectory);
     boolean failed = found.whyUnknown().filter(Reason.FAILED::equals).isPresent();
-    // An error is retried at the next poll. A missing privilege or a timeout is cached like a
-    // result, so that it is not retried before the interval has passed.
+    // If a privilege is missing or the query has timed out, cache that outcome like a result, so that the query is not retried before the interval has passed. After any other error, cache nothing, so that the next poll retries the query.
     last = failed ? null : found;
     taken = now;
     return found;

@@ -10,10 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Periodically renews a relay's session with its database, so that the session does not time out
- * while this process runs. The relay owns its buckets through that session. The renewal runs on its
- * own thread. It cannot be a part of each poll, because Kafka Connect does not poll a task that is
- * paused or whose producer is blocked.
+ * Periodically renews a polling relay's session with its database. The relay owns its buckets only while that session lasts. If the session times out, other relays can take the buckets. The renewal prevents such a timeout while this process runs.
+ *
+ * <p>Kafka Connect does not poll a task that is paused or whose producer is blocked. The renewal therefore runs on its own thread, and not as a part of each poll.
  */
 public final class Renewal implements AutoCloseable {
   /** The error for a session that was not renewed in time. */

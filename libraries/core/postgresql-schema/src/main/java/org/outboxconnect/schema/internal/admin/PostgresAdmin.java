@@ -23,9 +23,7 @@ import org.outboxconnect.storeadmin.StoreAdminProvider;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * Provides the administrative operations for an installation, which is a PostgreSQL schema in which
- * the migrations of Outbox Connect ran. It uses the installation on the search path. If the search
- * path has no installation, it uses the only installation in the database.
+ * Provides the administrative operations for an installation. An installation is a PostgreSQL schema in which the migrations of Outbox Connect ran. This class uses the installation that is on the search path. If the search path has none, this class uses the only installation in the database.
  */
 public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
 
@@ -34,9 +32,7 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
       "run `outboxctl recover`, which registers the outboxes again after a TRUNCATE";
 
   /**
-   * Finds the installation's tables and views that the owner of the installation's functions cannot
-   * use. The function {@code outbox_object_names} lists the names of the installation's objects.
-   * The query reads that list from the function's source, because few roles may call the function.
+   * Finds the installation's tables and views that the owner of the installation's functions cannot use. The query needs the names of the installation's objects, which the function {@code outbox_object_names} lists. Few roles may call that function, so the query reads the list from the function's source code instead.
    */
   private static final String HAS_SPLIT_OWNERS =
       """
@@ -98,8 +94,7 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
   }
 
   /**
-   * Whether the installation is recent enough to have {@code outbox_registry}, but still lacks at
-   * least one outbox migration.
+   * Whether at least one outbox migration has yet to be applied to the installation. The result is false for an installation that is too old to have the table {@code outbox_registry}.
    */
   public boolean isOutdated() {
     return database.call(() -> database.locate("outbox_registry")).isPresent()

@@ -61,8 +61,7 @@ final class KafkaListenerHandler implements Dispatch {
     } catch (ListenerExecutionFailedException e) {
       Throwable thrown = e.getCause();
       // Rethrow the failure, unless noRollbackFor in the listener's @Transactional names the
-      // exception. A MessagingException or ConversionException is always rethrown, because it comes
-      // from converting the arguments, so the listener method has not run.
+      // exception. A MessagingException or ConversionException comes from converting the method's arguments. The listener method has not run in that case, so the failure is always rethrown.
       if (thrown == null
           || thrown instanceof MessagingException
           || thrown instanceof ConversionException
