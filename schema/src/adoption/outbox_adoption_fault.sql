@@ -15,8 +15,8 @@
 --
 -- If the trigger was missing or the table was replaced, rows may have been inserted without being forwarded. These rows can
 -- be identified only if the adoption tracks the forwarded rows, either in a column of the table or in outbox_adoption_rows.
--- Without such tracking, the message asks the operator to send either all rows or none. outbox_plan_adoption applies the
--- same rule when the operator adopts the table again.
+-- Without such tracking, the message asks the operator to call outbox_adopt again, and to choose between sending all of the
+-- table's rows and sending none. During that call, outbox_plan_adoption requires the same choice.
 CREATE FUNCTION outbox_adoption_fault(adoption outbox_adoptions, OUT code text, OUT message text)
 LANGUAGE plpgsql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

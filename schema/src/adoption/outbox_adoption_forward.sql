@@ -7,8 +7,9 @@
 -- - "list": it lists the IDs of the rows in outbox_adoption_rows.
 -- - "none": it records nothing.
 --
--- If marking fails with a lock timeout or a deadlock, the function raises that error, so that the caller can retry. After
--- any other failure of marking, the function returns the adoption with a value of "tracking" that does not mark rows.
+-- If marking fails with a lock timeout or a deadlock, the function raises that error, so that the caller can retry. If
+-- marking fails for any other reason, the function gives up on marking. It changes "tracking" to "list" or "none" (see
+-- outbox_adoption_unmarked), and returns the changed settings in "adoption".
 CREATE FUNCTION outbox_adoption_forward(INOUT adoption outbox_adoptions, OUT forwarded integer)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -10,9 +10,9 @@
 -- 4. It creates the trigger outbox_forward, which forwards the table's inserts to the outbox. The trigger's argument names
 --    the outbox, so that a polling relay can find out which outbox to read. The trigger has no column list and no WHEN
 --    clause, because either would prevent ALTER COLUMN TYPE on the table.
--- 5. If the adoption marks forwarded rows as published, it creates the trigger outbox_forward_mark for that purpose. If an
---    earlier call has created this trigger and it has become unnecessary, the trigger stays and does nothing. Dropping it
---    would need a lock that waits for the table's readers as well as its writers.
+-- 5. If the adoption marks forwarded rows as published, it creates the trigger outbox_forward_mark for that purpose. If the
+--    table is later adopted again without marking, this trigger stays and does nothing. The function does not drop it,
+--    because that would have to wait for the table's readers as well as its writers.
 CREATE FUNCTION outbox_save_adoption(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,6 +1,9 @@
 -- Records in outbox_slots.relay_lsn that the relay is about to confirm an LSN to its slot. OutboxCdcSource and outboxctl
--- spill must call it before each confirmation, because a slot that is ahead of relay_lsn is taken to have skipped WAL. If
--- the slot is already ahead of relay_lsn, the function first handles that as a loss of events (see outbox_note_slot_skip).
+-- spill must call it before each confirmation.
+--
+-- As long as only these callers advance the slot, its confirmed position is never ahead of relay_lsn. A slot that is ahead
+-- is therefore assumed to have been recreated or advanced by another program, and to have skipped events. Before this
+-- function updates relay_lsn, it calls outbox_note_slot_skip, which checks for such a skip and records the loss of events.
 CREATE FUNCTION outbox_cdc_confirm(slot text, lsn pg_lsn) RETURNS void
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,12 +1,15 @@
--- Deletes an outbox's row in outbox_marks if that row is stale, and returns whether it did so. outbox_mark_published and
--- outbox_resend call it before they rely on the row. The row contains the baseline, which is the value of the column
--- "position" above which the slot is assumed to have seen every row. That assumption is wrong in two cases:
+-- Deletes an outbox's entry in outbox_marks if that entry is stale, and returns whether it did so. The entry contains the
+-- baseline, which is a value of the outbox's column "position". outbox_mark_published and outbox_resend assume that every
+-- outbox row above the baseline has reached the slot. They call this function first, because that assumption is wrong in
+-- two cases:
 --
--- 1. There are fallback rows above the baseline, and no relay has registered. No relay registers if Debezium's
---    PostgresConnector reads the slot. That connector does not publish fallback rows, and these rows are the only sign that
---    its slot was recreated.
--- 2. A table that already had unpublished rows above the baseline was attached as a partition. No slot has seen those rows.
---    They are recognized by an xmin that is at least as old as that of the partition's entry in pg_inherits.
+-- 1. There are fallback rows above the baseline, and no relay has registered for the outbox. This happens if Debezium's
+--    PostgresConnector reads the slot, because that connector does not register. Suppose that its slot is lost and then
+--    recreated. The events that were written in between are fallback rows, which PostgresConnector does not publish. These
+--    rows are the only sign that the slot was recreated.
+-- 2. A table was attached to the outbox as a partition, and already had unpublished rows above the baseline. Those rows
+--    were not inserted into the outbox, so they have not reached any slot. The function recognizes them by their xmin,
+--    which is at least as old as the xmin of the partition's entry in pg_inherits.
 CREATE FUNCTION outbox_discard_stale_marks(outbox regclass) RETURNS boolean
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

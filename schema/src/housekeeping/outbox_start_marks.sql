@@ -1,10 +1,16 @@
--- Records a new baseline for an outbox in outbox_marks. The baseline is the value of the column "position" above which the
--- slot has seen every row. The function also clears the list of rows that outbox_mark_published was about to mark as
--- published. Its callers include outbox_mark_published, outbox_resend and the registration of the CDC relay.
+-- Records a new baseline for an outbox in outbox_marks. Its callers include outbox_mark_published, outbox_resend and the
+-- registration of the CDC relay.
 --
--- The caller must already have checked that the slot and the publication exist. The position is read after that check, so
--- any row with a higher position is committed after the slot was created. If the publication has been dropped since the
--- check, the function records no baseline, and deletes the earlier baseline.
+-- A slot never delivers the rows that were committed before the slot was created, so outbox_mark_published must not mark
+-- those rows as published. The baseline tells them apart from later rows. It is a value of the outbox's column "position",
+-- and every row above it reaches the slot.
+--
+-- The caller must already have checked that the slot and the publication exist. This function then takes the outbox's
+-- highest position as the baseline. Any row with a higher position commits later, and thus after the slot was created. The
+-- function also clears the list of rows that outbox_mark_published had noted for marking in its next call.
+--
+-- If the publication has been dropped since the caller's check, the function records no baseline, and deletes the earlier
+-- baseline.
 CREATE FUNCTION outbox_start_marks(outbox regclass, slot name, publication name, shards integer) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

@@ -1,6 +1,6 @@
 -- Sets the owner and the initial privileges of new outbox objects. scripts/migration copies this block into the
--- installation script and into each migration that adds objects. It fills in new_names with the names of those objects, and
--- routines_by_role with the new routines that each kind of role needs.
+-- installation script and into each migration that adds objects. That script fills in new_names with the names of those
+-- objects, and routines_by_role with the new routines that each kind of role needs. The block then does the following:
 --
 -- 1. It gives each new object to the owner of the table outbox, and revokes the privileges of PUBLIC, except on the objects
 --    in keeps_default_privileges. PUBLIC may execute outbox_check_event, because a CHECK constraint of the outbox calls

@@ -2,8 +2,9 @@
 -- spilled change of that transaction. The transaction is identified by its ID and by its commit time, in microseconds since
 -- 1970.
 --
--- The connector OutboxCdcSource calls it when it connects to the slot, to find the transaction of its offset among the
--- spilled changes. The connector then deletes the earlier changes, which it has already delivered.
+-- The connector OutboxCdcSource calls this function when it connects to the slot. The connector's offset in Kafka Connect
+-- names the transaction up to which the connector has delivered changes. If that transaction is among the spilled changes,
+-- the changes before it have already been delivered, so the connector deletes them.
 CREATE FUNCTION outbox_cdc_spilled_place(slot text, of_transaction bigint, micros bigint) RETURNS bigint
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -52,11 +52,9 @@ public final class OutboxRelay implements AutoCloseable {
   }
 
   /**
-   * Stops the relay. The relay waits up to 3 seconds for events in flight, and then leaves its
-   * buckets, which are its share of the aggregates, to the other instances. If no other instance is
-   * running, the relay first publishes the waiting events, for up to {@link Builder#drainTimeout}.
-   * It logs a warning about the events that it could not publish. With the default timeout, this
-   * method returns within 10 seconds even if the database or Kafka hangs.
+   * Stops the relay. If no other instance is running, the relay first publishes the waiting events, for up to {@link Builder#drainTimeout}, and logs a warning about any events that it could not publish. Whether or not other instances are running, the relay then waits up to 3 seconds for the events in flight. Finally, it gives up its share of the aggregates, so that other instances can take over.
+ *
+ * <p>If the database or Kafka is hanging when this method is called, the relay gives up early. With the default timeout, this method then returns within 10 seconds.
    */
   @Override
   public void close() {

@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Line;
 
 /**
- * Runs replays, which send published events again, through {@link OutboxAdmin#replay}. This class
- * records the history of the replays in one string that the store keeps. The history has a line for
- * each of the last 500 commands, newest first. A <i>command</i> is a request for a replay. It is
- * identified by its label and by the consumer that the replay is meant for. The <i>label</i> is a
- * string that describes the selected events.
+ * Runs replays, which send published events again, through {@link OutboxAdmin#replay}.
+ *
+ * <p>A <i>command</i> is an operator's request for a replay. A command has a <i>label</i>, which is a string that describes the selected events. Two requests count as the same command if they have the same label and are meant for the same consumer. Each replay that a command starts is a <i>run</i> of that command.
+ *
+ * <p>This class records the history of the replays in one string that the store keeps. The history has a line for each of the last 500 commands, newest first. Each line describes the latest run of its command.
  */
 public final class RecordedReplays implements Replays {
   private static final int MAX_COMMANDS = 500;
@@ -104,9 +104,7 @@ public final class RecordedReplays implements Replays {
   /**
    * {@inheritDoc}
    *
-   * <p>The first recorded run of a command gets an ID that is derived from the command, instead of
-   * a random ID. Earlier releases derive the same ID. If such a release has already started the
-   * replay, this run therefore continues it.
+   * <p>If the history has no run of the command, and {@code again} is false, the run's ID is derived from the command. Otherwise the ID is random. The derived ID lets this run continue a replay that an earlier release has started without recording it. Earlier releases derive the same ID, and {@link OutboxAdmin#replay} leaves out the events that were already sent under that ID.
    */
   @Override
   public Prepared prepare(

@@ -125,11 +125,9 @@ record OutboxTable(String schema, String table) {
   }
 
   /**
-   * Counts the rows whose {@code published_at} is null. With a polling relay, these are the
-   * unpublished rows, because the relay sets that column on each row that it publishes. In a write
-   * mode that normally leaves no rows, these are the fallback rows, because {@code outbox_write}
-   * sets that column on each row that it deletes at once. In both cases, every such row is waiting.
-   * The rows are read oldest first, because the age of the oldest row matters most.
+   * Counts the rows whose {@code published_at} is null. The rows are read oldest first, because the age of the oldest row matters most.
+ *
+ * <p>The monitor uses this method for two kinds of outbox, in which a null proves that the row is waiting. The first kind has a polling relay, which sets {@code published_at} on each row that it publishes. The second kind uses the write mode {@code TRANSIENT} or {@code WAL_MESSAGE}, which normally leave no rows. In such an outbox, the rows with a null are the fallback rows. The rows that {@code outbox_write} inserts and deletes at once already have {@code published_at} set.
    *
    * @param status the outbox's row in {@code outbox_status}; null if no registry lists the outbox
    */
@@ -146,10 +144,7 @@ record OutboxTable(String schema, String table) {
   }
 
   /**
-   * Reads the rows that wait for a slot's consumer. With CDC, {@code published_at} is set only some
-   * time after a row was published, so a null in that column does not prove that the row is
-   * waiting. Such a row therefore counts only if it is no older than {@code lag}, the age of the
-   * WAL that the slot has not confirmed.
+   * Counts the rows that the CDC relay has yet to publish. With CDC, {@code published_at} is set only some time after a row was published, so a null in that column does not prove that the row is waiting. {@code lag} is the age of the oldest WAL that the relay has not confirmed to its slot. A row that is older than {@code lag} is taken to be published, and is not counted.
    */
   Reading<WaitingRows> behindSlot(Session session, Duration lag) {
     return session.ask(open -> waiting(open, Long.MIN_VALUE, lag, "DESC"), PRIVILEGES);

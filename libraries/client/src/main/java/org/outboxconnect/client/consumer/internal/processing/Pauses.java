@@ -9,8 +9,7 @@ import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Stopped;
 
 /**
- * Tracks the partitions that are paused until their first unfinished record, which has failed, is
- * retried. The consumer pauses the partition instead of sleeping during the backoff, because a
+ * Tracks the partitions that are paused while a failed record waits for its retry. The failed record is the first unfinished record of its partition. The consumer pauses that partition instead of sleeping during the backoff, because a
  * sleep would make the other partitions wait too. Thread-safe.
  */
 final class Pauses {
@@ -28,7 +27,7 @@ final class Pauses {
    * Pauses the record's partition, and returns the exception that the caller throws to stop
    * processing the record.
    *
-   * @param hasAttempts whether the failure was counted as an attempt
+   * @param hasAttempts whether the failure counts toward the record's limit of attempts; false if the record waits for an outage to end
    */
   Postponed postpone(Received record, Duration backoff, boolean hasAttempts) {
     pauses.put(

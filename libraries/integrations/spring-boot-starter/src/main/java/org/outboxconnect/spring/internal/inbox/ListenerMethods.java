@@ -16,8 +16,7 @@ record ListenerMethods(List<ListenerMethod> methods) implements Dispatch {
 
   /**
    * Checks the listener methods against each other. Methods that receive the same message must
-   * request the same transaction attributes. In addition, the old name of one event class's type
-   * must not be in use for a different event class.
+   * request the same transaction attributes. In addition, the name of an event type must not be reused. An event class can list the earlier names of its type in {@code formerTypes}, and no method may deserialize events with one of those names into a different class.
    */
   void requireConsistency(BiPredicate<ListenerTransaction, ListenerTransaction> isSame) {
     for (ListenerMethod first : methods) {

@@ -102,8 +102,7 @@ record ProducerChecks(ProducerHooks hooks, ConfigurableApplicationContext contex
   }
 
   /**
-   * Returns the reason why the relay cannot publish records in place of this producer, such as a
-   * setting that the relay does not support. The result is empty if there is no such reason.
+   * Returns the reason why this producer's records cannot go through the outbox, or an empty result if they can. Records that go through the outbox are sent to Kafka by the relay instead of the producer. One possible reason is therefore a producer setting that the relay does not support.
    */
   static Optional<String> refusal(Connection producer, Consumer<Connection> furtherCheck) {
     try {
