@@ -1,12 +1,14 @@
 -- Records that a probe did not arrive through the slot, which means that the slot may have skipped events of this outbox
 -- too. OutboxCdcSource calls it. "since" is text for the report, and describes the point from which rows may be missing.
 --
--- 1. The function reports a possible gap in outbox_registry. If this fault has already been reported and still lasts, it
---    keeps the first report, because that report names the earlier start of the gap.
--- 2. It sets outbox_copying.read_from to the end of the WAL, so that all safety copies before that LSN are restored.
--- 3. It deletes the outbox's row in outbox_marks, which records which rows the slot has seen. Every unpublished row then
---    counts as missed.
--- 4. It sets outbox_reads.lost_lsn, which makes writers store fallback rows until a later row or probe has arrived.
+-- 1. The function reports a possible gap in outbox_registry. If an earlier lost probe has already been reported, and no row
+--    or probe has arrived since, the function keeps that earlier report, because it names the earlier start of the gap.
+-- 2. It sets outbox_copying.read_from to the end of the WAL. That column is the LSN since which the slot has skipped
+--    nothing. All safety copies before that LSN will therefore be restored as fallback rows.
+-- 3. It deletes the outbox's row in outbox_marks. Housekeeping uses that row to determine which RETAINED events the slot
+--    has seen. Without the row, every event that is not marked as published counts as missed.
+-- 4. It sets outbox_reads.lost_lsn, which makes writers store fallback rows until a later row or probe has arrived through
+--    the slot.
 CREATE FUNCTION outbox_cdc_probe_lost(slot text, outbox regclass, since text) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,8 +1,10 @@
 -- Removes the safety copies of a slot that OutboxCdcSource will not read any more. outbox_set_relay calls it when another
 -- kind of relay takes over, and outbox_forget_slots calls it when the slot is dropped on purpose.
 --
--- The function first turns the copies of events that the slot has lost into fallback rows. It then deletes the remaining
--- copies. It also deletes the slot's row in outbox_copying, so that writers store no further copies.
+-- 1. Some copies may belong to lost events, which the slot can no longer deliver and is not known to have delivered. The
+--    function turns those copies into fallback rows, so that the events are still published.
+-- 2. It deletes the remaining copies.
+-- 3. It deletes the slot's row in outbox_copying, because writers store no copies for a slot without such a row.
 CREATE FUNCTION outbox_end_copying(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

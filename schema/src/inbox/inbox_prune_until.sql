@@ -2,13 +2,19 @@
 -- the number of rows as "deleted", and the time up to which it has deleted as "reached". The caller repeats the call, and
 -- passes the previous "reached" as "after". Such a series of calls is a "run".
 --
--- 1. The first call of a run, in which "after" is -infinity, deletes the dead letters of applied messages. Later calls skip
---    this step, because it reads all of inbox_parked, the table of dead letters (the messages that are "set aside").
--- 2. If the inbox has no partitions, the function deletes individual rows.
--- 3. If the inbox has daily partitions, the function truncates one whole partition if it can.
--- 4. If it cannot truncate any partition, it deletes individual rows from one of two kinds of partition. The first kind is
---    an old daily partition that cannot be truncated, because it holds a message that arrived late and has not expired yet.
---    The second is the default partition, which holds the messages whose IDs fit into no daily partition.
+-- The first call of a run, in which "after" is -infinity, begins with inbox_unpark_applied. That function deletes the dead
+-- letters of the messages that were applied before "until". Later calls skip this step, because it reads all of
+-- inbox_parked, the table of dead letters. A comment in the body calls the dead letters "set aside".
+--
+-- How the function deletes the inbox rows depends on the table:
+-- - If the inbox has no partitions, the function deletes individual rows.
+-- - If the inbox has daily partitions, the function truncates one whole partition if it can.
+-- - If it cannot truncate any partition, it deletes individual rows from an old daily partition or from the default
+--   partition. The default partition holds the messages whose IDs fit into no daily partition.
+--
+-- A message's partition is chosen by the timestamp in its UUIDv7 ID, not by the time at which the message was received. A
+-- message that arrives late is therefore stored in an old partition, which cannot be truncated until that message has
+-- expired too.
 CREATE FUNCTION inbox_prune_until(
   until timestamptz, after timestamptz DEFAULT '-infinity', batch integer DEFAULT 10000,
   OUT deleted integer, OUT reached timestamptz
@@ -68,9 +74,12 @@ COMMENT ON FUNCTION inbox_prune_until(timestamp with time zone, timestamp with t
   'Like inbox_prune, for messages that were applied before `until`. Pass the previous `reached` as `after`, to skip the dead rows that earlier calls left. Repeat until `deleted` is 0.';
 
 -- Deletes the dead letters (rows of inbox_parked) of the messages that were applied before "until". inbox_prune_until calls
--- it before it prunes the IDs of those messages. A message can be dead-lettered at one offset and applied at another. Its
--- dead letter then remains, however short the retention of the source topic is. If the dead letter were not deleted here, a
--- redrive would apply the message again once the inbox has pruned its ID.
+-- it before it prunes the IDs of those messages.
+--
+-- Suppose that a message is in its topic twice. The consumer dead-letters the record at one offset, and applies the record
+-- at the other offset. The message has then been applied, but its dead letter remains, however short the topic's retention
+-- is. As long as the inbox holds the message's ID, a redrive skips the dead letter as a duplicate. Once the ID is pruned, a
+-- redrive would apply the message a second time. The dead letter therefore has to be deleted before the ID.
 --
 -- The DELETE locks all partitions of the inbox, so it is skipped if there are no dead letters.
 CREATE FUNCTION inbox_unpark_applied(until timestamptz) RETURNS void

@@ -1,6 +1,6 @@
 -- Returns whether the current role has the privileges of the owner of an outbox table. The functions that work on an outbox
--- use it to skip or refuse a table of another owner. Inside a SECURITY DEFINER function, the current role is the owner of
--- that function.
+-- call this function, and skip or refuse a table that belongs to another owner. If the caller is a SECURITY DEFINER
+-- function, the current role is the owner of that calling function.
 CREATE FUNCTION outbox_is_owned(outbox regclass) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

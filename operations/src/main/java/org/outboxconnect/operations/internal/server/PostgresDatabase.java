@@ -116,8 +116,7 @@ public final class PostgresDatabase extends PostgresClient {
   }
 
   /**
-   * Whether the connection that this object's queries share goes directly to PostgreSQL, without a
-   * connection pooler in between. A pooler gives the driver a process ID that differs from the
+   * Whether this object's own connection, on which its queries run, goes directly to PostgreSQL without a connection pooler in between. A pooler gives the driver a process ID that differs from the
    * result of {@code pg_backend_pid()}.
    */
   public boolean isUnpooled() throws SQLException {
@@ -126,7 +125,7 @@ public final class PostgresDatabase extends PostgresClient {
   }
 
   /**
-   * Sets {@code lock_timeout} on the connection that this object's queries share. Behind a
+   * Sets {@code lock_timeout} on this object's own connection. Behind a
    * connection pooler, this method does nothing, because the setting would stay on a server
    * connection that other clients use later.
    */

@@ -1,8 +1,8 @@
 package org.outboxconnect.connect.internal.cdc.store;
 
-/** What a held event waits for. */
+/** Says what a held event waits for. Here, a held event is an event that the CDC relay has stored in the table {@code outbox_held} instead of sending it, so the term includes parked events. */
 public enum HeldState {
-  /** The event waits for an operator. */
+  /** The relay cannot send the event, which waits for an operator to retry or discard it. */
   PARKED,
   /**
    * The event waits for an earlier event of its aggregate, for a parked event that blocks its whole

@@ -15,8 +15,7 @@ import org.outboxconnect.relay.store.StoreSettings;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * Gives the polling relay access to one outbox in a document store. The relay works through a
- * {@link DocumentSession}, which is one period in which it is connected and can own buckets.
+ * Gives the polling relay access to one outbox in a document store. Each time the relay connects, it opens a {@link DocumentSession}. The session owns the relay's buckets through a {@link Lease}, which expires unless the relay renews it.
  */
 final class DocumentStore implements OutboxStore {
 

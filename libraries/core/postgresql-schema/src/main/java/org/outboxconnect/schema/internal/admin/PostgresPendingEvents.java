@@ -70,10 +70,7 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
   }
 
   /**
-   * Changes the selected events in one transaction, and retries after a deadlock. A deadlock is
-   * possible after a CDC relay has restarted. The slot then delivers held events again, and the
-   * relay moves each of them to the end of {@code outbox_held}. Until it has moved them all, the
-   * relay locks them in the opposite order to this method.
+   * Changes the selected events in one transaction, and retries after a deadlock. <p>A deadlock is possible after a CDC relay has restarted. The table {@code outbox_held} is a queue of the events that the relay could not send yet, and this method works through them in queue order. After a restart, the slot delivers events again that are already in the queue. The relay moves each of those events to the end of the queue, which changes their order until all of them have been moved. During that time, the relay and this method lock the events' rows in opposite orders.
    */
   private long change(boolean withContent, Supplier<Batch> batches) throws SQLException {
     for (int attempt = 1; ; attempt++) {
