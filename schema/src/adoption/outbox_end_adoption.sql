@@ -2,17 +2,17 @@
 -- calls this function, directly or with "outboxctl uninstall". The "previous relay" is the program that published the table
 -- before outbox_adopt ran.
 --
--- 1. The function locks the table, and drops the triggers and functions that outbox_adopt has generated. It finds the
---    triggers by their trigger function, and not by their table. The reason is that another table may have taken the
---    adopted table's name, while the replaced table still has the triggers.
--- 2. It deals with the queued events, which an unfinished adoption has stored in outbox_adoption_queue.
---    outbox_adoption_hand_back removes the events that the previous relay can still send. The remaining events are written
---    to the outbox.
--- 3. If "mark" is given, the function uses it as the SET list of an UPDATE of the forwarded rows, so that the previous
---    relay does not send them again. This argument is only for an adoption that has listed the forwarded rows in
---    outbox_adoption_rows, instead of writing to the table to mark them as published.
--- 4. It deletes that list and the adoption's settings. It warns about listed rows that were not marked, and about rows that
---    were never forwarded.
+-- 1. The function locks the table, and drops the triggers and functions that outbox_adopt has generated. The application
+--    may have renamed the adopted table and given its name to a new table. The triggers are then still on the old table.
+--    The function therefore finds the triggers by their trigger function, and not by their table.
+-- 2. It empties the adoption's queue. Until an adoption has finished, its trigger stores new events in
+--    outbox_adoption_queue instead of the outbox. outbox_adoption_hand_back removes the queued events that the previous
+--    relay can still send. The remaining events are written to the outbox.
+-- 3. If "mark" is given, the function marks the forwarded rows as published, so that the previous relay does not send them
+--    again. "mark" is the SET list for that UPDATE, such as "state = 'sent'". The argument is allowed only if the adoption
+--    has not marked the rows itself, and has instead listed their IDs in outbox_adoption_rows.
+-- 4. It deletes the adoption's entries in outbox_adoption_rows, and the adoption's settings. It warns if forwarded rows
+--    were listed but "mark" was not given. It also warns about rows that the trigger could never forward.
 CREATE FUNCTION outbox_end_adoption(source_table regclass, mark text DEFAULT NULL::text) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -86,18 +86,20 @@ $function$;
 COMMENT ON FUNCTION outbox_end_adoption(regclass, text) IS
   'Undoes outbox_adopt in any state, and removes its triggers and functions. Queued events return to the previous relay if their rows still exist, and otherwise go to the outbox. For a table that the adoption did not write to, mark is a SET list for its forwarded rows, such as `state = ''sent''`.';
 
--- Hands the events that an adoption has not yet forwarded back to the previous relay. outbox_end_adoption calls it. These
--- events are either "queued" in outbox_adoption_queue, or "held" in outbox_adoption_held, where the trigger stores an
--- inserted row that it cannot convert to an event. The work depends on adoption.backlog, which says where the previous
--- relay finds its unsent events:
+-- Hands the events that an adoption has not yet forwarded back to the previous relay. outbox_end_adoption calls it. There
+-- are two kinds of such events. A "queued" event waits in outbox_adoption_queue. A "held" event is an inserted row that the
+-- trigger could not convert to an outbox event, and has copied to outbox_adoption_held instead.
+--
+-- The work depends on adoption.backlog, which says where the previous relay finds its unsent events:
 --
 -- - In a replication slot. If the adoption has not yet read that slot (state "queueing"), the slot still has all the queued
 --   events. The function then only deletes them from the queue.
--- - In the table. The function deletes the queued and held events whose rows still exist in the table. Some of these rows
---   are already marked as published: the held rows, and the rows that a trigger from before schema version V13 has queued.
---   The function first removes that mark, so that the previous relay sends them.
+-- - In the application's table. The previous relay can send an event only if the event's row still exists in that table,
+--   and is not marked as published. The trigger has set that mark on the rows of held events. A trigger from before schema
+--   version V13 has also set it on the rows of queued events. The function first removes these marks. For each row that
+--   still exists, it then deletes the event from outbox_adoption_queue or outbox_adoption_held.
 --
--- If this fails, the function only warns, and the events stay queued or held.
+-- If any of this work fails, the function only warns, and the events stay queued or held.
 CREATE FUNCTION outbox_adoption_hand_back(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

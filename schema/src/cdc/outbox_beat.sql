@@ -1,24 +1,27 @@
 -- Writes a heartbeat for a slot, and records what the calling connector supports. OutboxCdcSource calls it at each
 -- heartbeat interval. Debezium's own connector class, PostgresConnector, can call it from heartbeat.action.query, and an
--- operator can call it manually. "acknowledged" is the time up to which Kafka has acknowledged every record.
+-- operator can call it manually. The argument "acknowledged" is the time up to which Kafka has acknowledged every record.
 --
--- The connector declares what it supports in two settings of its transaction. An operator's call has neither setting.
--- - outbox.healthy_age is how old the acknowledged time can get while the connector is healthy. Only a connector that
---   deletes the safety copies of delivered events sets it.
--- - outbox.parks is true if the connector releases held events, which means that it sends them once they can be delivered.
---   It is false if the connector sends only spilled events. With either value, the connector sends spilled events.
+-- A connector tells the function what it supports through two settings of its transaction. An operator's call has neither
+-- setting.
+-- - outbox.healthy_age is set only by a connector that deletes the safety copies of delivered events. Its value is how old
+--   the acknowledged time can get while the connector is healthy.
+-- - outbox.parks is set by a connector that sends spilled events. The value true means that the connector also sends held
+--   events, once they can be delivered. The value false means that it does not send held events.
 --
 -- After it has checked that the slot exists, the function takes these steps:
--- 1. It records in outbox_spills.is_served whether the connector sends spilled events, which is a precondition for
---    spilling. Only a call from a relay may set that column to false, because an operator's call must not end spilling
---    while the connector is down. It also records in outbox_held_slots.is_served whether the connector releases held
+-- 1. It records in outbox_spills.is_served whether the connector sends spilled events. A slot can be spilled only while
+--    that column is true. An operator's call never sets the column to false, because spilling must remain possible while
+--    the connector is down. The function also records in outbox_held_slots.is_served whether the connector sends held
 --    events.
 -- 2. It discards stored times that lie in the future because the server's clock was set back. After such a change of the
---    clock, it ignores "acknowledged" until the slot has confirmed a heartbeat that was written with the new time.
--- 3. If outbox.healthy_age is set, it stores the acknowledged time, from which writers decide whether to store safety
---    copies. If a relay calls without that setting, the function makes writers stop storing copies. It then also restores
---    or deletes a batch of the existing copies, because that relay does not.
--- 4. It deletes the heartbeats that are older than the newest one that the slot has confirmed, and inserts the new
+--    clock, "acknowledged" can still date from before the change. The function therefore ignores that argument until the
+--    slot has confirmed a heartbeat that was written after the change.
+-- 3. If outbox.healthy_age is set, the function stores the acknowledged time. Writers store safety copies when that time is
+--    too old. If a relay calls without that setting, the relay does not clean up safety copies. The function then makes
+--    writers stop storing copies, and processes a batch of the existing copies itself. It restores the copies of events
+--    that the slot has lost, and deletes the copies of delivered events.
+-- 4. It finds the newest heartbeat that the slot has confirmed, deletes all older heartbeats, and inserts the new
 --    heartbeat.
 CREATE FUNCTION outbox_beat(slot text DEFAULT 'outbox', acknowledged timestamptz DEFAULT NULL) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER

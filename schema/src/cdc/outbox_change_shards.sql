@@ -1,17 +1,19 @@
 -- Changes the number of shards of an outbox, and returns the LSN at which the new connectors continue. An operator calls it
 -- after creating the new publications and slots, and stopping the old connectors.
 --
--- The change does not lock the outbox, so no writer waits, and only delivery pauses. Nothing is lost, because the old slots
--- have confirmed all the WAL before the start of the new slots. Events stay in order, because the old connectors have
--- stopped before any new connector starts. See
+-- The change does not lock the outbox, so no writer waits, and only delivery pauses. Instead of a lock, it relies on an
+-- overlap: the old connectors keep running until their slots have confirmed all the WAL before the start of the new slots.
+-- Every event is therefore either delivered already or available in a new slot. Events stay in order, because the old
+-- connectors have stopped before any new connector starts. See
 -- docs/development/rationale.md#how-can-the-number-of-shards-change-without-a-lock.
 --
--- 1. The function fails if outbox_change_obstacle reports an obstacle.
+-- 1. The function fails if outbox_change_obstacle reports that a precondition, such as the overlap, is not met.
 -- 2. It advances the new slots to the LSN that all old slots have confirmed. The fastest old shards may have delivered
 --    events beyond that LSN, and the new shards deliver those events again.
 -- 3. It transfers the outbox's row in outbox_marks to the new shards. In that row, the housekeeping function
---    outbox_mark_published notes which outbox rows it may mark as published. What it has noted stays true, because an old
---    shard has published each row before that LSN, and a new shard publishes each later row.
+--    outbox_mark_published notes the RETAINED rows that it will mark as published once the slots have confirmed them. The
+--    notes remain usable with the new slots, because no event is skipped. The old shards have published the events before
+--    the LSN of step 2, and the new shards publish the later events.
 -- 4. It registers the new number of shards, by calling outbox_create.
 CREATE FUNCTION outbox_change_shards(
   old_shards integer, new_shards integer, outbox regclass DEFAULT 'outbox',

@@ -1,17 +1,21 @@
--- Warns about unexpected privileges on the objects of an outbox, and completes a change of their owner. It does not revoke
--- the privileges, because a service may depend on such a grant. It is called by outbox_create, by outboxctl doctor, and at
--- the end of admin/1_roles.sql, the script that creates the roles and assigns the owner.
+-- Warns about unexpected privileges on the objects of an outbox. It does not revoke the privileges, because a service may
+-- depend on them. It is called by outbox_create, by outboxctl doctor, and at the end of admin/1_roles.sql, the script that
+-- creates the roles and assigns the owner.
 --
--- 1. It calls outbox_align_owners. The admin/1_roles.sql of an earlier release changes the owner only of the tables that
---    existed in that release, and outbox_align_owners gives the remaining tables to the same owner. This step is skipped if
---    the transaction has written nothing. Such a caller has not changed any owner, and only wants the report.
--- 2. It raises an error if outbox_align_owners returns a role ("displaced"). In that case, an installation that has its own
---    roles, such as outbox_owner_shop, was being given to the shared role outbox_owner.
--- 3. It finds the backup roles. These are the roles from outbox_dump_roles that own the database, or that can read all its
---    tables apart from those of the system and of extensions. A backup has to read everything, so the SELECT privileges of
---    a backup role are not reported. Its other privileges are reported.
--- 4. It raises one warning for each remaining grantee that is not a role of admin/1_roles.sql. The hint has the REVOKE
---    commands.
+-- The function also completes the work of an admin/1_roles.sql from an earlier release. Such a script changes the owner
+-- only of the tables that existed in its release.
+--
+-- 1. The function calls outbox_align_owners, which gives the remaining tables to the same owner. This step is skipped if
+--    the transaction has written nothing, because the caller then cannot have changed an owner, and only wants the report.
+-- 2. An installation belongs either to the shared role outbox_owner, or to a role of its own, such as outbox_owner_shop. An
+--    earlier script may have tried to give an installation of the second kind to the shared role. outbox_align_owners then
+--    returns the installation's own role ("displaced"), and this function raises an error.
+-- 3. The function finds the backup roles. The candidates come from outbox_dump_roles, which lists the roles that have been
+--    granted the privileges to dump the installation. A candidate is a backup role if it owns the database, or if it can
+--    read all tables apart from those of the system and of extensions. A backup has to read everything, so the SELECT
+--    privileges of a backup role are not reported. Its other privileges are reported.
+-- 4. The function raises one warning for each grantee that has privileges to report, except for the roles that
+--    admin/1_roles.sql creates. The warning's hint has the REVOKE commands.
 CREATE FUNCTION outbox_report_grants(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -3,10 +3,11 @@
 -- trigger functions that it generates.
 --
 -- The function finds the objects by name alone, so it could also match a user's object. New code must therefore use it only
--- for the generated trigger functions, which are safe because their names are random.
+-- for the generated trigger functions. Their names are random, so no user's object has the same name.
 --
--- Finally, it adds the names to the list of installed objects, by replacing the function outbox_object_names. That list is
--- kept in a function's body instead of a table, because a schema-only dump includes functions but omits the rows of tables.
+-- The function also adds the names to the list of installed objects. That list is kept in the body of the function
+-- outbox_object_names, so adding names means replacing that function. The list is not kept in a table, because a
+-- schema-only dump includes functions but omits the rows of tables.
 CREATE FUNCTION outbox_secure_objects(names text[]) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,11 +1,12 @@
--- Records that a slot is missing or invalidated, and restores its safety copies to the outbox as fallback rows. It also
--- deletes the slot's entries in outbox_marks, which tell outbox_mark_published which rows the slot has seen. It returns
--- true if there was anything to record, restore or delete. "slot" is the slot name without the shard's suffix, and "shards"
--- is the number of shards.
+-- Records a possible gap for a slot that is missing or invalidated, and restores the slot's safety copies to the outbox as
+-- fallback rows. It also deletes the slot's entries in outbox_marks. The housekeeping function outbox_mark_published uses
+-- those entries to tell which outbox rows the slot has seen. The result is true if there was anything to record, restore or
+-- delete. "slot" is the slot name without the shard's suffix, and "shards" is the number of shards.
 --
--- The script admin/3_slot.sql calls this function, and so must an administrator who creates a slot by hand. The call has to
--- be committed before the new slot is created. A slot that already existed would see the inserts of the restored rows. It
--- would deliver these events a second time, and would have to retain their WAL.
+-- The script admin/3_slot.sql calls this function before it creates a slot. An administrator who creates a slot by hand
+-- must do the same, and must commit the call before creating the slot. The order matters because restoring a copy inserts a
+-- row into the outbox. If the new slot already existed, it would have to retain the WAL of these inserts. Each restored
+-- event would also be delivered twice: as a fallback row, and through the slot.
 CREATE FUNCTION outbox_slot_gone(slot name DEFAULT 'outbox', shards integer DEFAULT 1) RETURNS boolean
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

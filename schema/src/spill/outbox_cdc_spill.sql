@@ -12,8 +12,11 @@
 -- Each row of outbox_held must belong to an outbox. A change that names no outbox is therefore stored under one of the
 -- slot's outboxes (default_outbox). outbox_cdc_hold does the same for held events.
 --
--- The changes get consecutive numbers in the column "place". The function also clears outbox_spills.relay_session, so that
--- a connector that connected to the slot before this spill cannot go on reading spilled changes.
+-- The changes get consecutive numbers in the column "place".
+--
+-- The column outbox_spills.relay_session identifies the only connection of the relay that may read the spilled changes. The
+-- function clears that column. A connector that connected to the slot before this spill therefore has to reconnect before
+-- it can read any more spilled changes.
 CREATE FUNCTION outbox_cdc_spill(slot text, outboxes bigint[], ids text[], lsns bigint[], transactions bigint[], micros bigint[],
   relation_numbers integer[], relations bytea[], changes bytea[]) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER

@@ -1,9 +1,11 @@
--- Lets the write functions of an outbox accept binary payloads and tombstones, which are records with a null value, before
--- a relay has started. The outbox's owner, "outboxctl install" and outbox_allow_topics call this function.
+-- Lets the write functions of an outbox accept binary payloads and tombstones before a relay has started. A tombstone is a
+-- record with a null value. The outbox's owner, "outboxctl install" and outbox_allow_topics call this function.
 --
--- A connector can carry, that is publish, such events only if its value converter is OutboxConverter. Without a call of
--- this function, the write functions refuse them until a relay that can carry them has registered. The result says whether
--- the write functions accept them after the call. It is false if a registered relay has declared that it cannot carry them.
+-- A connector can publish such events only if its value converter is OutboxConverter. By default, the write functions
+-- therefore refuse these events until a relay has registered that can publish them.
+--
+-- The result says whether the write functions accept such events after the call. It is false if a registered relay has
+-- reported that it cannot publish them.
 CREATE FUNCTION outbox_allow_binary(outbox regclass DEFAULT 'outbox') RETURNS boolean
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -43,10 +43,7 @@ final class EventRecord extends SourceRecord {
         }
 
         /**
-         * Predicts the Kafka partition to which the record will go. The result is empty if the
-         * record names its own partition, or if its key is not the aggregate ID. The reason is that
-         * the polling loop uses only the aggregate ID to find the events that have to wait for an
-         * unavailable partition.
+         * Predicts the Kafka partition to which the record will go. The prediction decides which events have to wait while a partition is unavailable. The polling loop finds those events by their aggregate ID alone, so a prediction is useful only if that ID determines the partition. The result is therefore empty if the record names its own partition, or if its key is not the aggregate ID.
          */
         @Override
         public OptionalInt partition(SourceRecord record, int partitions) {

@@ -109,9 +109,7 @@ public final class SlotCanary implements AutoCloseable {
   }
 
   /**
-   * Starts a measurement. If a message prefix is configured, this method writes a logical decoding
-   * message. By default there is no prefix, and it only records the end of the WAL, because the
-   * database's other slots would also receive such a message.
+   * Starts a measurement. By default, this method only records the end of the WAL. It writes a logical decoding message instead if a message prefix is configured. Writing is not the default, because the database's other slots would receive the message too.
    */
   private void start(ServerSample sample) {
     Instant now = clock.instant();

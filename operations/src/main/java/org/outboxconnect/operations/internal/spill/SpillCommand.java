@@ -109,9 +109,7 @@ public final class SpillCommand extends Subcommand {
 
   /**
    * Warns that {@code --above auto} spills nothing while {@code max_slot_wal_keep_size} is
-   * unlimited. This is a warning and not an error, because unlimited is PostgreSQL's default, and
-   * the Helm chart runs this command on a schedule. Those runs must not fail on a server with
-   * default settings.
+   * unlimited. The setting is unlimited by default. The Helm chart runs this command on a schedule, and those runs must not fail on a server with default settings. This is therefore a warning and not an error.
    */
   private void warnOfUnlimitedWal(Context context, Set<String> slots) throws SQLException {
     context

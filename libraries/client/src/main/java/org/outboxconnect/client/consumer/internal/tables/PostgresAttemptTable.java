@@ -10,13 +10,11 @@ import org.outboxconnect.contract.internal.Queries;
 /**
  * {@link AttemptTable} on PostgreSQL. Column {@code topic} holds {@code <topic>/<message id>},
  * instead of only the topic's name. The message ID is needed because a topic that was deleted and
- * recreated has other messages at the same offsets.
+ * recreated has different messages at the same offsets.
  */
 record PostgresAttemptTable(PostgresSql sql, ConsumerRows rows) implements AttemptTable {
 
-  // Counts an attempt. The count must survive a crash of the consumer's process, but need not
-  // survive a crash of the database server, so the commit
-  // is asynchronous.
+  // Counts an attempt. The count must survive a crash of the consumer's process, but need not survive a crash of the database server. The statement therefore turns synchronous_commit off for its transaction.
   private static final String START =
       """
       WITH before AS (

@@ -18,6 +18,10 @@ import org.springframework.transaction.support.TransactionSynchronization;
  * in turn calls an {@code @Idempotent} method, which is "the method" below. This object gives
  * {@link InboxAdvice} access to the records, and delays the method's acknowledgment until after the
  * commit. The method may acknowledge from any thread.
+ *
+ * <p>With a manual ack mode, only acknowledged records may keep their inbox rows, so that an unacknowledged record is applied again when it is redelivered. {@link ManualAcks} removes the rows of the unacknowledged records. It normally does so inside the transaction. But if the application has registered a transaction callback, that callback may still acknowledge. The rows are then removed after the commit, when the callbacks have run.
+ *
+ * <p>An acknowledgment is <i>late</i> if it comes after the record's inbox row has been removed. The row must then be written again, in a new transaction.
  */
 final class Delivery implements Acknowledgment, TransactionSynchronization {
   private static final ThreadLocal<@Nullable Delivery> CURRENT = new ThreadLocal<>();
@@ -53,10 +57,8 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   /**
    * The records that the container has passed to its listener.
    *
-   * @param records a copy of the records in their original order, in which the container's error
-   *     handler commits their offsets
-   * @param indexed the container's own list of the records, which a filter can modify. When a part
-   *     of a batch is acknowledged, the container looks the index up in this list
+   * @param records a copy of the records in their original order. The container's error handler commits their offsets in this order
+   * @param indexed the container's own list of the records, which a filter can modify. An index that is passed to the container's {@code acknowledge(int)} refers to this list
    */
   record Poll(
       List<? extends ConsumerRecord<?, ?>> records, List<? extends ConsumerRecord<?, ?>> indexed) {
@@ -91,9 +93,7 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
       listener.run();
     } finally {
       CURRENT.set(outer);
-      // Run the action that afterCallbacks has set, even if the listener has thrown. A transaction
-      // callback can throw after the commit, before the records were acknowledged. The action must
-      // then still remove their inbox rows.
+      // Remove the inbox rows of unacknowledged records, if ManualAcks has postponed that until after the transaction's callbacks. Do so even if the listener has thrown. The exception may come from a callback that ran after the commit, in which case the rows have not been rolled back.
       runAfterCallbacks();
     }
     synchronized (this) {
@@ -140,9 +140,7 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   }
 
   /**
-   * Sets the action that runs before a late acknowledgment is passed to the container. An
-   * acknowledgment is late if it comes after {@link ManualAcks} has removed the inbox rows of the
-   * unacknowledged records. The action gets the number of acknowledged records, and runs only if
+   * Sets the action that runs before a late acknowledgment is passed to the container. {@link ManualAcks} uses the action to write the removed inbox rows again. The action gets the number of acknowledged records, and runs only if
    * the transaction commits.
    */
   synchronized void beforeLateAcknowledgment(IntConsumer action) {
@@ -237,10 +235,7 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   /**
    * Passes an acknowledgment to the container, or defers it while the transaction is open.
    *
-   * <p>A late acknowledgment (see {@link #beforeLateAcknowledgment}) is deferred further, until the
-   * listener has returned. Its inbox rows must be written again, in a new transaction. Before the
-   * listener returns, the acknowledgment may come from a callback of the commit, during which the
-   * finished transaction still holds its connection.
+   * <p>A late acknowledgment needs a new transaction, which writes the removed inbox rows again. While the listener is still running, such an acknowledgment may come from a callback of the commit. During that callback, the finished transaction still holds its connection, so the new transaction could have to wait for that connection. A late acknowledgment is therefore deferred further, until the listener has returned.
    */
   private synchronized void send(int count, Runnable acknowledgment) {
     acknowledged = Math.max(acknowledged, count);
@@ -279,8 +274,7 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   }
 
   /**
-   * Rejects the whole batch, whatever the index. The rollback also undoes the records before the
-   * index, so all of them must be redelivered.
+   * Rejects the whole batch, whatever the index. A {@code nack} from the method rolls the transaction back. The rollback also undoes the work for the records before the index, so those records must be redelivered too.
    */
   @Override
   public synchronized void nack(int index, Duration sleep) {
