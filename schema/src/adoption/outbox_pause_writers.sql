@@ -1,13 +1,16 @@
--- Makes one attempt to lock a table against writers, and returns whether it got the lock. It is called in a loop while a
--- table is being adopted (see outbox_adopt), by outbox_end_adoption, and by outbox_await_writers.
+-- Makes one attempt to lock a table against writers, and returns whether it got the lock. outbox_adopt calls it in a loop
+-- while a table is being adopted. outbox_end_adoption and outbox_await_writers call it too.
 --
 -- 1. The function takes a SHARE UPDATE EXCLUSIVE lock. That lock blocks no writer, and makes PostgreSQL cancel an
 --    autovacuum of the table.
--- 2. It requests the lock in the given mode. Writers have to wait behind a pending lock request, so the function gives up
---    after max_pause.
--- 3. After a failure, it sleeps for twice max_pause, so that the writers that had to wait can catch up, and then returns
---    false. If the deadline has passed, it instead raises an error that names the processes with conflicting locks. Only
---    outbox_end_adoption uses the mode ACCESS EXCLUSIVE, so the error for that mode is about ending an adoption.
+-- 2. It requests a second lock, in the mode that the argument "mode" gives. Writers have to wait behind this pending
+--    request, so the function gives up after max_pause.
+-- 3. If it does not get one of the locks, it sleeps for twice max_pause, so that the writers that had to wait can catch up.
+--    It then returns false.
+--
+-- If the attempt fails after the deadline has passed, the function raises an error instead of taking step 3. The error
+-- names the processes with conflicting locks. For the mode ACCESS EXCLUSIVE, the error says that an adoption cannot be
+-- ended, because only outbox_end_adoption uses that mode.
 CREATE FUNCTION outbox_pause_writers(source_table regclass, max_pause interval, deadline timestamptz, mode text DEFAULT 'SHARE ROW EXCLUSIVE')
 RETURNS boolean
 LANGUAGE plpgsql

@@ -1,11 +1,11 @@
--- Adds the backlog of a table that outbox_adopt is adopting to outbox_adoption_queue, and returns the number of events. The
--- backlog consists of the events that the previous relay has not published. The previous relay is the program that
--- published the table before the adoption. outbox_adoption_step calls this function, and outbox_try_adoption calls it for a
--- rehearsal that is rolled back.
+-- Adds the backlog of a table that outbox_adopt is adopting to outbox_adoption_queue, and returns the number of events.
+-- outbox_adopt later moves the queued events to the outbox. The program that published the table before the adoption is
+-- called the previous relay. The backlog consists of the events that the previous relay has not published.
+-- outbox_adoption_step calls this function, and outbox_try_adoption calls it for a rehearsal that is rolled back.
 --
--- The function first queues the rows that an earlier adoption of the table has left in outbox_adoption_held. It then queues
--- the unpublished events from the table itself, or from the previous relay's slot. If the events come from a slot, it also
--- lets the outbox take that slot over.
+-- 1. The function queues the rows in outbox_adoption_held, which the trigger of an earlier adoption could not forward.
+-- 2. It queues the unpublished events from the table itself, or from the previous relay's slot.
+-- 3. If the events come from a slot, it also lets the outbox take that slot over (see outbox_take_slot below).
 CREATE FUNCTION outbox_queue_backlog(adoption outbox_adoptions) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

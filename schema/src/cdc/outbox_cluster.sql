@@ -3,9 +3,13 @@
 -- upgraded.
 --
 -- The timeline could be taken from the result of pg_walfile_name, but Aurora does not support that function, so the
--- timeline is read from the control file. From a promotion until the next checkpoint, only pg_control_recovery() shows the
--- new timeline. That checkpoint clears the value there, and pg_control_checkpoint() shows it instead. pg_control_recovery()
--- is therefore read first, so that a checkpoint between the two reads cannot hide the new timeline.
+-- timeline is read from the control file. After a promotion, the new timeline appears in two places in turn:
+-- 1. Until the next checkpoint, only pg_control_recovery() shows it.
+-- 2. After that checkpoint, only pg_control_checkpoint() shows it, because the checkpoint clears the value in
+--    pg_control_recovery().
+--
+-- This function reads the two values in the same order. In the opposite order, a checkpoint between the two reads would
+-- hide the new timeline from both.
 CREATE FUNCTION outbox_cluster() RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,20 +1,22 @@
--- Turns safety copies into fallback rows, and returns the number of copies that it has processed. It restores a copy if the
--- slot can no longer deliver the event, and nothing proves that the slot has delivered it. outbox_cdc_settle_copies,
--- outbox_end_copying and the recovery of a slot call it. max_rows limits the batch for each outbox, and NULL restores all
--- copies that are due.
+-- Turns safety copies into fallback rows, and returns the number of copies that it has processed. A copy is due to be
+-- restored if the slot can no longer deliver the event, and nothing proves that the slot has delivered it.
+-- outbox_cdc_settle_copies, outbox_end_copying and the recovery of a slot call this function. max_rows limits the batch for
+-- each outbox, and NULL restores all copies that are due.
 --
--- The function first determines due_before, the LSN below which copies are due to be restored:
--- - If the slot is missing or invalidated, or the copies come from another PostgreSQL cluster, all copies are due.
--- - If no connector has taken the slot yet by registering for it, the copies before the slot's confirmed_flush_lsn are due.
---   That LSN is not stored, because the recovery of the slot may still advance it.
--- - Once a connector has taken the slot, the copies before outbox_copying.read_from are due. read_from is the LSN since
---   which the slot has skipped nothing. If it is not known yet, it is set to confirmed_flush_lsn.
+-- The function first determines due_before, the LSN below which copies are due. There are three cases:
+-- - The slot is missing or invalidated, or the copies come from another PostgreSQL cluster, as after a restored dump or an
+--   upgrade. All copies are due.
+-- - No connector has registered for the slot yet. The copies before the slot's confirmed_flush_lsn are due. The function
+--   does not store that LSN for later calls, because the recovery may still advance the slot.
+-- - A connector has registered for the slot. The copies before outbox_copying.read_from are due. read_from is the LSN since
+--   which the slot has skipped no WAL. If read_from is not known yet, the function sets it to confirmed_flush_lsn.
 --
 -- The function then takes these steps:
 -- 1. It reassigns copies that were stored under a different number of shards to the current shards.
--- 2. It restores the copies that are due. Copies from another cluster, as after a restored dump or an upgrade, are older
---    than everything in this server's WAL. Their fallback rows therefore get the LSN 0/1, so that they are published first.
---    When all such copies are restored, the function deletes the other cluster's row in outbox_copying.
+-- 2. It restores the copies that are due. Each resulting fallback row has an LSN, and the relay publishes the row before
+--    any change from that LSN on. Copies from another cluster are older than everything in this server's WAL, so their
+--    fallback rows get the LSN 0/1 and are published first. When all copies from the other cluster are restored, the
+--    function deletes the slot's row in outbox_copying, because that row describes the other cluster.
 -- 3. It adds its result to the setting outbox.restored_copies of the database session. admin/3_slot.sql and outboxctl
 --    recover read that setting to report the total of all calls.
 CREATE FUNCTION outbox_restore_copies(slot text, max_rows integer) RETURNS bigint

@@ -1,24 +1,26 @@
 -- Records a possible gap for each outbox of a slot. The view outbox_status shows "reason" and the period of the gap to the
--- operator. outboxctl calls it, and so do the functions that find a slot lost, undecodable or advanced.
+-- operator. outboxctl calls this function, and so do the functions that find a slot lost, undecodable or advanced.
 --
--- "is_slot_loss" means that the slot has lost events, which safety copies can replace. In that case, the gap omits the time
--- during which writers stored copies. The function then also resets outbox_copying.read_from, which makes the copies due,
--- meaning that they are to be restored.
+-- "is_slot_loss" means that the slot has lost events. A lost event can be restored if it has a safety copy, so the gap then
+-- omits the time during which writers stored copies. After a slot loss, the function also clears outbox_copying.read_from,
+-- the LSN since which the slot has skipped no WAL. As a result, outbox_restore_copies restores the copies of the lost
+-- events.
 --
 -- For each outbox, the function does the following:
 --
 -- 1. It skips an outbox that does not use the slot. The registry has a default slot name even for such an outbox, so the
 --    name alone proves nothing. A polled outbox is always skipped. An outbox without a registered relay is skipped if its
 --    publication exists, but the table is not published.
--- 2. After a slot loss, it computes copied_since, the time from which every event has a safety copy. That time stays NULL
---    if the copies cannot be relied on. One such case is an outbox whose write functions lack the current code for storing
---    copies, because a schema migration was unable to regenerate them. Another is an outbox that some role can write
---    without the write functions.
--- 3. It skips the outbox if every event before copied_since has been delivered or stored, because then nothing is missing.
+-- 2. After a slot loss, it computes copied_since, the time from which every event has a safety copy. copied_since stays
+--    NULL if the copies cannot be relied on. For example, the write functions may lack the current code for storing copies,
+--    because a schema migration was unable to regenerate them. Or some role may be able to write events without the write
+--    functions, and so without copies.
+-- 3. It skips the outbox if every event before copied_since is safe, because then nothing is missing. An event is safe if
+--    Kafka has acknowledged it, or if outboxctl spill has moved or copied it into a table.
 -- 4. It stores the reason in outbox_registry.
 -- 5. It stores the start of the gap in outbox_gap_starts, if that time is known. The start is the time up to which every
---    event had been delivered or stored. A start that lies in the future is deleted, because it was recorded before the
---    server's clock was set back.
+--    event is safe. A start that lies in the future is deleted, because it was recorded before the server's clock was set
+--    back.
 -- 6. It stores the end of the gap, which is copied_since or the present, whichever is earlier. If an earlier gap has not
 --    been cleared, the period includes that gap too.
 CREATE FUNCTION outbox_record_gap(slot text, reason text, is_slot_loss boolean) RETURNS void
@@ -87,8 +89,8 @@ COMMENT ON FUNCTION outbox_record_gap(text, text, boolean) IS
 -- SET ROLE. From PostgreSQL 16 on, the creator of a role gets such a membership, which only lets the creator administer the
 -- role.
 --
--- A superuser can bypass all of our checks anyway, so a superuser is listed only if a role that was granted to it has these
--- privileges.
+-- A superuser can bypass all of our checks anyway, so being a superuser is not a reason to be listed. A superuser is listed
+-- only if it is a member of a role that may insert and delete the rows.
 CREATE FUNCTION outbox_direct_writers(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,22 +1,26 @@
--- Records a new slot. For each outbox, it stores which rows precede the slot, so that those rows are not marked as
--- published when the slot advances. This information is called the outbox's marks, and is kept in outbox_marks. The
--- function returns the number of outboxes for which it has recorded marks. The script admin/3_slot.sql calls it right after
--- creating a slot, and so must an administrator who creates a slot by hand.
+-- Records a new slot, and returns the number of outboxes for which it has recorded marks. The script admin/3_slot.sql calls
+-- it right after creating a slot, and so must an administrator who creates a slot by hand.
+--
+-- Housekeeping marks a retained row as published once the slot has advanced past it. That would be wrong for a row that was
+-- written before the slot was created, because the slot never delivers that row. For each outbox, this function therefore
+-- stores in outbox_marks which rows precede the slot. This information is called the outbox's marks. Marks are valid only
+-- for the server, slot, publication and number of shards for which they were recorded.
 --
 -- "slot" and "publication" are the names without the shard's suffix, and "shards" is the number of shards.
 -- "only_without_marks" is true for a slot that is not new. The function then records marks only for the outboxes that have
 -- no valid marks, such as an outbox that was added to the publication later.
 --
--- 1. It records that the slot can be decoded with the publication, if that is certain.
--- 2. It calls outbox_end_retirement (see below), which updates the registry. This comes before any change to outbox_marks,
---    because a connector locks the two tables in that order, and the opposite order could deadlock.
--- 3. It restores the safety copies of transactions that were still open while the slot was missing. Those copies were not
---    yet committed when the other copies were restored.
+-- The function takes these steps:
+-- 1. It records that the slot can be decoded with the publication, if that is certain (see outbox_prove_slot).
+-- 2. It calls outbox_end_retirement (see below), which updates outbox_registry. This comes before any change to
+--    outbox_marks. A connector also locks outbox_registry before outbox_marks, so the opposite order could deadlock.
+-- 3. It restores the remaining safety copies. These belong to transactions that were still open while the slot was missing,
+--    and so were not yet committed when the recovery restored the other copies.
 -- 4. If the slot is a replacement for an earlier slot of the same name, it records the LSN at which the new slot begins.
 --    The connector then notices if the slot is recreated or advanced before the connector starts.
--- 5. It records the marks of each outbox in the publication. It skips an outbox whose marks are for another number of
---    shards, because the slots of those shards are still being read. outbox_change_shards takes over those marks when it
---    switches the outbox to the new shards.
+-- 5. It records the marks of each outbox in the publication. It skips an outbox whose existing marks are for another number
+--    of shards, because the slots of the old shards are still being read. outbox_change_shards takes over the existing
+--    marks when it switches the outbox to the new shards.
 CREATE FUNCTION outbox_slot_made(slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', only_without_marks boolean DEFAULT false, shards integer DEFAULT 1) RETURNS integer
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -72,9 +76,9 @@ COMMENT ON FUNCTION outbox_slot_made(name, name, boolean, integer) IS
   'Records which rows precede a new slot, so that they are not marked as published when it advances. If you create a slot without admin/3_slot.sql, call it right afterwards. For an existing slot, only_without_marks starts marking for outboxes that have joined it. Returns the number of outboxes.';
 
 -- Lets writers rely on a slot again after it was retired. The script recovery/retire_slot.sql retires a slot: it sets
--- outbox_registry.retired_after, which makes writers keep every row, and drops the slot. outbox_slot_made calls this
--- function once a new slot exists. For each outbox whose slots work, the function clears retired_after and regenerates the
--- write functions.
+-- outbox_registry.retired_after, so that writers leave every event in the outbox table, and it drops the slot.
+-- outbox_slot_made calls this function once a new slot exists. For each outbox whose slots work, the function clears
+-- retired_after and regenerates the write functions.
 --
 -- If no outbox of the slot has retired_after set, the function returns before it takes the advisory lock. Taking the lock
 -- needlessly could deadlock with a connector that is registering several outboxes.

@@ -1,6 +1,6 @@
--- Sends the next batch of an outbox's running replay, which publishes retained events again (see outbox_replay_start). It
--- returns the number of events that it took off the queue. The caller, usually "outboxctl replay", commits and calls it
--- again until it returns 0.
+-- Sends the next batch of an outbox's running replay. A replay publishes retained events again, and outbox_replay_queue
+-- lists the events that it still has to send (see outbox_replay_start). The function returns the number of events that it
+-- took off that queue. The caller, usually "outboxctl replay", commits and calls the function again until it returns 0.
 --
 -- 1. It locks the replay's row in outbox_replays. Concurrent callers therefore take turns, and the events stay in order.
 -- 2. It takes up to "batch" events off the queue, in the order of the column "position", and checks that the relay can
@@ -60,12 +60,19 @@ COMMENT ON FUNCTION outbox_replay_step(integer, regclass) IS
 -- outbox_replay_step calls it. "ids" and "times" hold the ID and the created_at of each row, and "added" holds the headers
 -- to add.
 --
--- Under CDC, a replay deletes, reinserts and restores the rows within one transaction. That method would not work here,
--- because the polling relay reads only committed rows, and would see no change.
+-- A replay for the CDC relay needs no copies. In one transaction, it deletes the rows, reinserts them with the added
+-- headers, and restores their original headers. The CDC relay then reads the inserts from the WAL. That method would not
+-- work for the polling relay, which reads only committed rows and would see no change.
 --
 -- Each copy gets a new row ID. The function generates one UUIDv7, and replaces its last eight hexadecimal digits with a
--- counter. Such consecutive IDs are cheaper to generate and to index than random IDs. The IDs and the creation time of the
--- original are stored in headers of the copy, and the relay publishes the event with those values.
+-- counter. Such consecutive IDs are cheaper to generate and to index than random IDs.
+--
+-- The relay still publishes the event with the IDs and the creation time of the original, which it takes from these headers
+-- of the copy:
+-- - __outbox.eventId holds the original's row ID, for the Kafka header eventId.
+-- - __outbox.id holds the value for the Kafka header "id". That is also the original's row ID, unless the original has its
+--   own header __outbox.id.
+-- - __outbox.createdAt holds the original's creation time.
 CREATE FUNCTION outbox_replay_as_copies(outbox regclass, ids uuid[], times timestamptz[], added jsonb) RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -86,8 +86,7 @@ public final class ParkedCommand {
   }
 
   /**
-   * One line of the output of {@code parked list}. The topic is null if this command cannot
-   * determine it, because it depends on the relay's setting {@code topic.pattern}.
+   * One line of the output of {@code parked list}. An event's topic can depend on the relay's setting {@code topic.pattern}. This command therefore cannot always determine the topic, and {@code topic} is null if it cannot.
    */
   record Row(
       String id,
