@@ -2,10 +2,10 @@
 -- on the table and on all its partitions. outbox_adopt and outbox_adoption_fault use the result to notice that inserts may
 -- have been missed.
 --
--- outbox_adopt enables these triggers with ENABLE ALWAYS (tgenabled = 'A'). If someone disables such a trigger and later
--- runs a plain ENABLE TRIGGER, the ordinary enabled state ('O') replaces ENABLE ALWAYS. This function therefore also
--- notices a trigger that was disabled for a while. The ordinary state is accepted only for a trigger from before schema
--- version V13 (trigger_version = 1).
+-- The function also notices a trigger that was disabled for a while and then enabled again. outbox_adopt leaves the
+-- triggers in the state ENABLE ALWAYS (tgenabled = 'A'), whereas a plain ENABLE TRIGGER sets the ordinary enabled state
+-- ('O'). The function therefore returns false for a trigger in the ordinary state. The exception is a trigger that was
+-- created before schema version V13 (trigger_version = 1), for which both states are accepted.
 CREATE FUNCTION outbox_adoption_has_triggers(adoption outbox_adoptions) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -5,9 +5,11 @@
 -- A row is "waiting" if its columns say that it still has to be sent. A table can limit the number of waiting rows with an
 -- index such as UNIQUE (aggregate_id) WHERE state = 'pending'. That index relies on a relay that changes the state of each
 -- row it has sent. An adoption with tracking = 'list' never changes the rows, and only lists their IDs in
--- outbox_adoption_rows. Forwarded rows then stay waiting, and so stay in the index.
+-- outbox_adoption_rows. Forwarded rows then stay waiting, and so stay in the index. In the example, the application's next
+-- insert for the same aggregate would violate the index.
 --
--- An index is ignored if its key includes the row's ID or creation time.
+-- An index is ignored if its key includes the row's ID or creation time, because a new row is expected to differ from the
+-- forwarded rows in that column.
 CREATE FUNCTION outbox_adoption_waiting_index(adoption outbox_adoptions) RETURNS regclass
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -2,13 +2,16 @@
 -- outbox_template_forwarder use it. The row must have the alias "new". The list parses no JSON, so a row with invalid JSON
 -- cannot make it fail.
 --
--- The event's ID is a UUID. It is the row's own ID if that is a UUID, and is otherwise derived from the row's ID by
--- outbox_event_id. If adoption.is_salted is true, a derived UUID also depends on the row's contents, so that a reused ID
--- gets a different UUID. The argument is_update is an SQL condition that is true for a row that represents an update. The
--- event of such a row gets a new UUID.
+-- The argument is_update is an SQL condition. It is true for a row that stems from an UPDATE of the adopted table instead
+-- of an INSERT. The event's ID is always a UUID, and the first of these cases that applies decides which:
+-- - If is_update is true, the event gets a newly generated UUID.
+-- - If the row's own ID is a UUID, the event gets that ID.
+-- - Otherwise outbox_event_id derives a UUID from the row's ID. If adoption.is_salted is true, that UUID also depends on
+--   the row's contents, so that a new row which reuses an ID gets a different UUID.
 --
--- For an update, and if the ID column does not have the type uuid, the list keeps the row's own ID in the event's headers
--- as __outbox.id. The relays send that value as the Kafka header "id".
+-- If is_update is true, or if the ID column does not have the type uuid, the event's ID can differ from the row's. In both
+-- cases, the list keeps the row's own ID in the event's headers as __outbox.id. The relays send that value as the Kafka
+-- header "id".
 CREATE FUNCTION outbox_template_mapping(adoption outbox_adoptions, is_update text DEFAULT 'false') RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

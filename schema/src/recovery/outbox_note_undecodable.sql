@@ -2,8 +2,11 @@
 -- was written while the slot's publication did not exist. The script recovery/repair_slot.sql skips such changes, and calls
 -- this function before it does so.
 --
--- The function also discards two records that the skipping makes invalid. outbox_slots.relay_lsn is the highest LSN that
--- the relay has confirmed. The entries in outbox_marks tell outbox_mark_published which outbox rows the slot has seen.
+-- The function also discards two pieces of stored state, which are wrong once the script has moved the slot:
+-- - It clears outbox_slots.relay_lsn, the highest LSN that the relay has confirmed to the slot. The script moves the slot
+--   without the relay, so the slot's position would not match that LSN.
+-- - It deletes the rows of the slot's outboxes from outbox_marks. With those rows, outbox_mark_published treats an event as
+--   published once the slot has passed the event's commit. That conclusion is wrong for a skipped event.
 CREATE FUNCTION outbox_note_undecodable(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

@@ -2,17 +2,19 @@
 -- slot does not advance. The scripts recovery/repair_slot.sql and recovery/retire_slot.sql call this function before they
 -- advance or drop a slot. "reader" is a role with the REPLICATION privilege, which is used to read the slot.
 --
--- 1. It restores the safety copies of any events that the slot has skipped. These come first because they are older than
---    the events that the slot still holds.
+-- The function takes these steps:
+-- 1. It restores the safety copies of any undelivered events that the slot has already moved past, for example because the
+--    slot was recreated. Those events come first because they are older than the events that the slot still holds.
 -- 2. It reads the slot's inserts and logical decoding messages. Every slot receives every message of the database,
 --    including those for other slots. The function therefore takes only the messages that OutboxCdcSource would accept from
 --    this slot.
--- 3. It stores each event temporarily in outbox_copies, in the form of a safety copy. A shard count of 0 distinguishes
---    these rows from the writers' copies.
--- 4. It calls outbox_restore_shard, which turns those rows into fallback rows.
+-- 3. It stores each event temporarily in outbox_copies, in the form of a safety copy. These rows have 0 in the column
+--    "shards", which distinguishes them from the writers' copies.
+-- 4. It calls outbox_restore_shard, which turns the temporary copies into fallback rows.
 --
--- The relay publishes fallback rows in the order of an LSN that is stored for each row. The variable flag_lsn supplies that
--- LSN. It rises from event to event in commit order, and stays below the LSN of the event's commit record.
+-- Each fallback row is stored with an LSN, and the relay publishes the rows in the order of these LSNs. The function
+-- computes each row's LSN in the variable flag_lsn. The value rises from event to event, so the rows are published in
+-- commit order. It also stays below the LSN of the event's commit record.
 CREATE FUNCTION outbox_restore_events(slot text, publication text, upto pg_lsn, reader name) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

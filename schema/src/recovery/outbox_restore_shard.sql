@@ -1,15 +1,16 @@
 -- Turns the safety copies of one shard of an outbox into fallback rows, oldest first, and returns the number of copies that
 -- it has processed. outbox_restore_copies and outbox_restore_events call it.
 --
--- - "of_shards" is the number of shards, and "of_shard" is the shard's index. Both are 0 for the events that
---   outbox_restore_events is moving out of a slot.
--- - "before" selects the copies. Only those with a lower LSN are restored.
+-- - "of_shards" is the number of shards, and "of_shard" is the shard's index. outbox_restore_events passes 0 for both. It
+--   stores the events that it reads from a slot as temporary copies with these values, and restores only those copies.
+-- - "before" is an LSN. Only the copies with a lower LSN are restored.
 -- - "max_rows" limits the call to one batch of at most that many copies. It also limits the batch to about max_rows times 2
 --   KB, and thus limits the WAL that one call writes. If it is NULL, all selected copies are restored.
--- - "flag_lsn" is the LSN at which the restored rows are due. The relay publishes a fallback row before any change from
---   that LSN on. If it is NULL, each row is due at the LSN where its copy was written.
--- - "slot" is the slot for which a possible gap is recorded if a copy has to be dropped. That happens if a different event
---   has the same ID.
+-- - "flag_lsn" decides when the restored rows are published. Each fallback row has a flag, which is a row in
+--   outbox_fallback with an LSN. The relay publishes the fallback row before any change in the slot at or after that LSN.
+--   All restored rows get flag_lsn as this LSN. If flag_lsn is NULL, each row gets the LSN at which its copy was written.
+-- - "slot" is needed if a copy has the same ID as a different event. Such a copy is dropped, and the function records a
+--   possible gap for this slot.
 --
 -- When a large table of copies is restored in batches, the function keeps a bookmark, which is the LSN at which the next
 -- batch starts. A batch then does not have to step over the index entries of the copies that earlier batches have deleted.
@@ -61,23 +62,24 @@ COMMENT ON FUNCTION outbox_restore_shard(text, regclass, integer, integer, pg_ls
   'Private: restores the copies of one shard before an LSN, oldest first. Each row is due at flag_lsn, or else where it was written.';
 
 -- Moves a batch of safety copies into the outbox as fallback rows, for outbox_restore_shard. "entry" is the outbox's row in
--- the registry, and "copies" holds the ctid of each copy. Unless the outbox is polled, the function lists each row in
--- outbox_fallback, with "flag_lsn" or, if that is NULL, with the LSN of the copy. If the outbox already has a row with the
--- event's ID, no second row is inserted. The result is the number of copies that were dropped because a different event has
--- the same ID.
+-- the registry, and "copies" holds the ctid of each copy. If the outbox already has a row with a copy's event ID, no second
+-- row is inserted. The result is the number of copies that were dropped because a different event has the same ID.
+--
+-- Unless the outbox has a polling relay, the function also lists each row in outbox_fallback, where the CDC relay finds it.
+-- The entry gets the LSN "flag_lsn", or the LSN of the copy if flag_lsn is NULL.
 --
 -- A safety copy is a JSON object with one member per column. The function first builds the SQL that converts a copy to a
--- row:
+-- row. Two kinds of column need special handling:
 --
--- - A column that is missing from the copy gets its default. The default is evaluated only for such a column, because it
---   can depend on the writer's session, for example on a setting that the restoring session lacks.
+-- - A column that is missing from the copy gets its default. The defaults of the other columns are not evaluated, because a
+--   default can depend on the writer's session, for example on a setting that the restoring session lacks.
 -- - For an hstore column, to_json has stored the value as a nested object, which the type hstore cannot parse. The function
---   appends a second member with the same key and the text form of the value. If two members have the same key, PostgreSQL
---   uses the last.
+--   therefore appends a second member to the copy, with the same key and the text form of the value. This works because
+--   PostgreSQL uses the last of two members that have the same key.
 --
--- It then inserts the rows. It skips an event that is held or spilled, because that event is already in outbox_held, and a
--- second row would change its place in the order of delivery. The restored rows get negative values in the column
--- "position", so that they come before all rows that writers have left in the table.
+-- The function then inserts the rows. It skips an event that is held or spilled, because that event is already in
+-- outbox_held, and a second row would change its place in the order of delivery. The restored rows get negative values in
+-- the column "position", so that they come before all rows that writers have left in the table.
 --
 -- If the outbox rejects a row, the function raises the error again with a new message, because the details of the original
 -- error contain the event's data.
@@ -168,13 +170,18 @@ $function$;
 
 COMMENT ON FUNCTION outbox_last_restored_position(regclass) IS 'Private: part of outbox_restore_batch.';
 
--- Returns the basis of the bookmark that outbox_restore_shard keeps. The basis is a text that is stored with the bookmark,
--- and the bookmark is valid only while that text stays the same. "scope" identifies the outbox and the shard, and "before"
--- is the LSN below which copies are restored.
+-- Returns a text that tells outbox_restore_shard whether it can still use its bookmark, the LSN at which its next batch of
+-- copies starts. This text is called the basis, and is stored with the bookmark. If the current basis differs from the
+-- stored one, the bookmark is ignored. "scope" identifies the outbox and the shard, and "before" is the LSN below which
+-- copies are restored.
 --
--- A transaction that was open when the first pass over the copies began can commit a copy whose LSN is below the bookmark.
--- The first pass would miss that copy. The basis therefore changes once all those transactions have ended. The change
--- invalidates the bookmark, and so causes a second pass from the beginning.
+-- The basis keeps a late copy from being missed:
+-- 1. A writer's transaction stores a copy, and is still open when the first batch is restored.
+-- 2. The batches do not see the uncommitted copy, and move the bookmark past its LSN.
+-- 3. The transaction commits. Its copy lies below the bookmark, where no later batch would look.
+--
+-- The basis therefore changes once all transactions that were open at the first batch have ended. The next batch then
+-- ignores the bookmark, starts from the beginning, and finds the copy.
 CREATE FUNCTION outbox_restore_basis(scope text, before pg_lsn) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,10 +1,11 @@
--- Fails if the outbox's relay cannot publish ("carry") one of the events with these IDs. outbox_replay_step and
--- outbox_note_unmarked call it when they replay events, which means to publish them again.
+-- Fails if the outbox's relay cannot publish ("carry") one of the events with these IDs. To replay an event means to
+-- publish it again. outbox_replay_step and outbox_note_unmarked call this function for the events that they replay.
 --
--- Only events with the header __connect.outbox.payload are checked. That header marks a binary payload or a tombstone. Such
--- an event is refused in two cases:
+-- Only binary events and tombstones are checked. They are recognized by the header __connect.outbox.payload. The function
+-- fails for such an event in two cases:
 -- - The relay does not support binary payloads and tombstones.
--- - The event names its own topic, and that topic is not listed in the relay's setting explicit.topics.
+-- - The event names its own topic instead of using the topic of its aggregate type, and the relay's setting explicit.topics
+--   does not list the named topic.
 CREATE FUNCTION outbox_replay_check_payloads(outbox regclass, ids uuid[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

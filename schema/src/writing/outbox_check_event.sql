@@ -3,20 +3,23 @@
 -- faster than eight constraints, because PostgreSQL prepares a constraint again for each statement, but keeps the plans of
 -- a function.
 --
--- The table's constraint merged_event_rules calls this function, and passes the row's tableoid as "outbox".
--- outbox_merge_constraints adds that constraint, in a step called the merge. The merge also turns the constraint of each
--- rule into a placeholder, CHECK (true), with the same name.
+-- An outbox starts with one check constraint for each rule. outbox_merge_constraints then merges these constraints: it adds
+-- the constraint merged_event_rules, which calls this function and passes the row's tableoid as "outbox". The merge also
+-- turns each of the eight constraints into a placeholder, CHECK (true), with the same name. The table's owner can still
+-- switch a rule off, by dropping or replacing its placeholder.
 --
--- 1. The function skips the checks for a mark, which is the update with which housekeeping or a polling relay sets
---    published_at. The time in published_at alone does not prove a mark, because CDC also publishes a row that is inserted
---    with that column set. So the setting outbox.marking must be on as well, and the role must have the privilege to update
---    the column. A row is checked again when it is unmarked, which means that its published_at is reset to NULL.
--- 2. The function evaluates all eight rules. If the row violates a rule, the function looks up whether that rule still
---    applies. The table's owner ends a rule by dropping or replacing its placeholder. However, a missing placeholder does
---    not prove that in two cases. The placeholder may have been renamed, or the transaction's snapshot may be from before
---    the merge. In these two cases, the rule still applies.
--- 3. The function raises the error, unless "outbox" is 0. The worker of a logical replication subscription passes 0 instead
---    of a table. Its rows are accepted, because the publishing database has checked them.
+-- The function takes these steps:
+-- 1. It skips the checks if the row is only being marked as published. Housekeeping and polling relays mark a row with an
+--    update that sets published_at to a time after the start of their transaction. That time alone is not enough to skip
+--    the checks, because a writer could insert a row with such a time, and CDC would publish the unchecked row. So the
+--    setting outbox.marking must be on as well, and the role must have the privilege to update published_at. An update that
+--    resets published_at to NULL is checked as usual.
+-- 2. It evaluates all eight rules. If the row violates a rule, the function looks for the rule's placeholder, and ignores
+--    the violation if the placeholder is missing. There are two exceptions, in which a missing placeholder does not prove
+--    that the owner has switched the rule off. One is that a placeholder has been renamed. The other is that the
+--    transaction's snapshot is from before the merge. In both cases, the rule still applies.
+-- 3. It raises the error for the violated rule, unless "outbox" is 0. The worker of a logical replication subscription
+--    passes 0 instead of a table's OID. That worker's rows are accepted, because the publishing database has checked them.
 CREATE FUNCTION outbox_check_event(
   outbox oid, aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb, published_at timestamptz)
 RETURNS boolean

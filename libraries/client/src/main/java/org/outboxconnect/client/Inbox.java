@@ -22,9 +22,9 @@ import org.outboxconnect.client.internal.jdbc.InboxRecorder;
  * message that is delivered twice takes effect once.
  *
  * <p>An inbox is thread-safe, but a {@link Connection} is not. The inbox uses a connection that you
- * pass only on the calling thread, and never keeps, commits or closes it. On databases other than
- * PostgreSQL, a failure to record a message rolls the whole transaction back. So does a deadlock or
- * a failed append to the outbox, even if the handler catches the exception.
+ * pass only on the calling thread, and never keeps, commits or closes it.
+ *
+ * <p>On databases other than PostgreSQL, three failures roll the whole transaction back: a failure to record a message, a deadlock, and a failed append to the outbox. The transaction is rolled back even if your handler catches the exception.
  *
  * <p>{@link #apply(DataSource, UUID, InboxHandler)} opens a transaction, records the message, calls
  * the handler and commits. {@link #apply(Connection, UUID, InboxHandler)} and {@link #applyAll}
@@ -36,7 +36,7 @@ import org.outboxconnect.client.internal.jdbc.InboxRecorder;
  * primary key {@code (consumer, message_id)}. The methods that take a list of IDs also need the
  * objects that the inbox migrations create.
  *
- * <p>If table {@code inbox} cannot detect duplicates, for example because its primary key is
+ * <p>If the table {@code inbox} cannot detect duplicates, for example because its primary key is
  * missing, every call throws {@link OutboxException} and the caller must roll back. The inbox
  * checks the table on first use, and again every second. It also checks the table's indexes before
  * it reports a message as a duplicate. A unique index on columns that you added is accepted.
@@ -99,10 +99,9 @@ public final class Inbox {
 
   /**
    * Returns the message ID of a Kafka record, which you then pass to {@link #record} or {@code
-   * apply}. That is normally the event's ID. The exception is a record from a replay, in which an
-   * operator has past events published again. If the replay is addressed to this consumer, the
-   * result is derived from the event's ID and the replay's ID. The consumer thus applies the event
-   * exactly once more, however often the replayed record is delivered.
+   * apply}. That is normally the event's ID.
+   *
+   * <p>The exception is a record from a replay. In a replay, an operator publishes past events again, and can name a consumer that is to apply them a second time. If the replay names this consumer, the result is a new ID, which is derived from the event's ID and the replay's ID. The inbox has not recorded that ID before, so the consumer applies the event exactly once more, however often the replayed record is delivered.
    *
    * @param eventId the record's header {@code id}
    * @param headers the record's headers; only {@code outboxReplayId} and {@code outboxReplayFor}
@@ -128,8 +127,7 @@ public final class Inbox {
    *
    * <p>If another transaction has recorded the same message and is still open, this call waits for
    * that transaction to end. If it commits, the outcome is {@link InboxOutcome#DUPLICATE}. If it
-   * rolls back, the outcome is {@link InboxOutcome#FIRST_TIME}. At REPEATABLE READ and SERIALIZABLE
-   * the waiting call fails with SQLSTATE 40001 instead, and the caller retries its transaction.
+   * rolls back, the outcome is {@link InboxOutcome#FIRST_TIME}. At REPEATABLE READ and SERIALIZABLE, the waiting call fails with SQLSTATE 40001 instead, and the caller retries its transaction.
    *
    * @param connection the connection on which the caller writes the message's effect. It must be
    *     open, with auto-commit off
@@ -238,7 +236,7 @@ public final class Inbox {
    * @param messageIds the records' headers {@code id}; may be empty
    * @param handler applies the messages in a single call. It is not called if all messages are
    *     duplicates
-   * @return an outcome for each id, as {@link #recordAll} does
+   * @return an outcome for each ID, as {@link #recordAll} does
    * @throws X what the handler threw
    * @throws SQLException if the server refuses, as with {@link #apply(Connection, UUID,
    *     InboxHandler)}

@@ -173,8 +173,7 @@ public final class DatabaseCheck {
   }
 
   /**
-   * Finds the settings that conflict with the database's current state, for example because someone
-   * deploys an outdated configuration file that would undo a later change. This check runs only
+   * Finds the settings that conflict with the database's current state. For example, someone may deploy an outdated configuration file that turns parking off, although the slot has held events that only a connector with parking would send. This check runs only
    * when Kafka Connect validates a configuration. A task does not run it, so that the task can
    * always restart.
    */

@@ -4,10 +4,10 @@ package org.outboxconnect.monitor.status;
  * What a finding is about.
  *
  * @param server the name of the configured server
- * @param type what kind of thing it is
+ * @param type the kind of subject, such as a slot or a connector
  * @param schema the schema of an outbox or of a consumer's inbox; empty for the other types of
  *     subject
- * @param name its name
+ * @param name the subject's name, without the schema
  */
 public record Subject(String server, Type type, String schema, String name) {
 

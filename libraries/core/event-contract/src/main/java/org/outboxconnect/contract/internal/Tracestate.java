@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * The value that the relay sends for a {@code tracestate} header (W3C Trace Context, level 1 or 2).
+ * The value that the relay sends for a {@code tracestate} header (W3C Trace Context, Level 1 or 2).
  * That header is a comma-separated list of {@code key=value} pairs, called members. A list with an
  * invalid member or more than 32 members is discarded. A valid list is sent unchanged, with two
  * exceptions. A member is dropped if it repeats the key of an earlier member. If the list is longer
@@ -119,8 +119,7 @@ public record Tracestate(String text, boolean valid, int droppedMembers) {
   }
 
   /**
-   * Shortens a list to the maximum length. It first drops whitespace and empty members, which loses
-   * nothing, and then whole members until the rest fits.
+   * Rebuilds the list from the given members, within the maximum length. The new list omits the original's whitespace and empty members, which carry no information. If it is still too long, whole members are dropped until the rest fits.
    */
   private static Tracestate shortened(List<String> members, int given) {
     int length = members.stream().mapToInt(member -> member.length() + 1).sum() - 1;

@@ -15,10 +15,11 @@ import org.outboxconnect.client.consumer.internal.Restored;
 
 /**
  * Accesses the table {@code inbox_progress}, which records a consumer's last batch of each
- * partition, and whether that batch finished. The records from the offset {@code finished_to} up to
- * {@code started_to} are <em>in flight</em>, which means that their processing has begun but not
- * finished. A <em>run</em> is the life of one consumer instance, from its start to its stop. A
- * <em>checkpoint</em> is an offset that {@code finished_to} is known to have reached.
+ * partition, and whether that batch finished. A partition's row stores two offsets. The records from {@code finished_to} up to {@code started_to} are <em>in flight</em>, which means that their processing has begun but not finished. If a consumer finds records that an earlier process has left in flight, that process has crashed or failed.
+ *
+ * <p>A <em>checkpoint</em> is an offset that {@code finished_to} is known to have reached. If {@code finished_to} is later found below the checkpoint, the database has lost committed transactions, for example in a restore.
+ *
+ * <p>A <em>run</em> is the life of one consumer instance, from its start to its stop.
  */
 public interface ProgressTable {
 
@@ -30,8 +31,7 @@ public interface ProgressTable {
    * @param run a UUID whose first half identifies the run that wrote the row. Its second half is
    *     the {@link ProgressTable#fingerprint} of the first message in the batch that the row
    *     describes. Null if the partition has no row
-   * @param interrupted whether a process crashed or failed while some records of the new batch were
-   *     in flight
+   * @param interrupted whether the new batch contains records that an earlier process left in flight when it crashed or failed
    * @param anyParked whether {@code inbox_parked} may hold dead letters of this consumer. If it is
    *     false, the caller need not check whether the batch's keys have dead letters
    */
@@ -43,8 +43,7 @@ public interface ProgressTable {
       boolean anyParked) {
 
     /**
-     * Whether this record was the only record of its partition that was in flight. Both its offset
-     * and the fingerprint of its message ID must match, so another message at the same offset does
+     * Whether the given record was the only record of its partition that was in flight. Both its offset and the fingerprint of its message ID must match the stored row, so another message at the same offset does
      * not count.
      */
     public boolean isOnly(Received record) {
@@ -103,15 +102,13 @@ public interface ProgressTable {
   void mark(Map<TopicPartition, Long> ends) throws SQLException;
 
   /**
-   * Whether a partition with this number has reached the checkpoint under another topic name. A
-   * topic can get a new name when it is mirrored to another Kafka cluster.
+   * Whether the consumer has a row with the same partition number but another topic name, whose {@code finished_to} is at or beyond the checkpoint. A topic can get a new name when it is mirrored to another Kafka cluster. The partition's progress is then still stored under the old name.
    */
   boolean hasReachedUnderOtherName(TopicPartition partition, long checkpoint) throws SQLException;
 
   /**
    * Whether the current transaction can advance the row that this run has written for the
-   * partition. A multi-tenant application can run the transaction in the database or schema of one
-   * tenant. The row does not exist there, so the result is then false.
+   * partition. The result is false if a multi-tenant application runs the transaction in a tenant's database or schema, which does not contain that row.
    */
   boolean isVisible(TopicPartition partition) throws SQLException;
 
