@@ -1,15 +1,17 @@
 -- Returns the reason why the marker of an adopted table (see outbox_adopt) cannot safely be set, or NULL if there is no
--- such reason. The marker is the column in which the table records that a row is published. An adoption that uses the
--- marker has a trigger that "marks" every inserted row, which means that it sets this column. outbox_plan_adoption calls
--- this function to decide whether to use the marker. outbox_adoption_fault and outbox_check_adoptions call it to report an
--- obstacle that has appeared since.
+-- such reason. The marker is the column in which the table records that a row is published. To "mark" a row is to set this
+-- column. If an adoption uses the marker, a trigger marks every inserted row.
+--
+-- outbox_plan_adoption calls this function to decide whether to use the marker. outbox_adoption_fault and
+-- outbox_check_adoptions call it to report an obstacle that has appeared after the table was adopted.
 --
 -- The function looks for two kinds of obstacle:
 -- - Setting the marker could fail or have side effects. That is the case if the column is generated or has a domain type,
---   or if a constraint, unique index, policy, trigger or generated column uses it.
--- - The marker could mislead, because the table is partitioned by the marker or by a column that is not mapped to a field
---   of the event. An update of such a column can move a row to another partition, and PostgreSQL does that by inserting the
---   row there. The trigger would then mark the row, although the row was not forwarded to the outbox.
+--   or if a constraint, unique index, policy, trigger or generated column uses the column.
+-- - A row could be marked although it was not forwarded to the outbox. That is the case if the table is partitioned by the
+--   marker, or by a column that is not mapped to a field of the event. Suppose that an UPDATE changes such a column, so
+--   that the row belongs in another partition. PostgreSQL moves the row by inserting it into that partition. This insert
+--   fires the trigger that marks the row, but the row is not forwarded.
 CREATE FUNCTION outbox_marker_obstacle(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

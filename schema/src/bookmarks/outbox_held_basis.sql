@@ -1,13 +1,21 @@
--- Returns the basis of the bookmarks in outbox_held, for the functions that read or move these bookmarks. A bookmark is the
--- stored point at which a repeated scan can start. It is valid only as long as its basis stays the same.
+-- Returns the current basis of the bookmarks for the table outbox_held. The functions that read or move these bookmarks
+-- call this function.
 --
--- The basis changes whenever an event is held or, if is_spilled is true, whenever an event is spilled. Each such event
--- takes a new number for the column "place", which orders the events, and the basis includes the sum of the last numbers
--- that the slots have taken. It also includes the table's file node, which changes when the table is truncated or
--- rewritten.
+-- Some scans repeatedly search outbox_held for the first held or spilled event. A "bookmark" stores the point at which such
+-- a scan can start, so that the scan skips the dead index entries of delivered events. However, the scan would also skip an
+-- event that is later added before that point. Each bookmark is therefore stored with a "basis", which is a value that
+-- changes whenever events may have been added. A reader ignores the bookmark if the stored basis differs from the current
+-- one.
 --
--- A change of an event's state does not affect the basis. The bookmarks remain correct, because the event keeps its commit
--- time, and does not change from held to spilled or back.
+-- Held events and spilled events have separate bookmarks, and is_spilled selects the basis for the spilled events. The
+-- basis has two parts:
+--
+-- - The table's file node, which changes when the table is truncated or rewritten.
+-- - The sum of last_place over all slots. The column outbox_held.place numbers a slot's events in order, and last_place is
+--   the last number that the slot has used. Each added event takes a new number, and so changes the sum.
+--
+-- The basis does not change when a stored event gets another state, for example when a parked event is queued for a retry.
+-- The bookmarks remain correct, because the event keeps its commit time, and does not change from held to spilled or back.
 CREATE FUNCTION outbox_held_basis(is_spilled boolean) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

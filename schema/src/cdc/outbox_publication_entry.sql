@@ -1,7 +1,10 @@
 -- Returns a string that identifies how an outbox is included in the publications of all its shards. The string consists of
 -- the OIDs and versions (xmin) of the rows in pg_publication and pg_publication_rel. It changes if a publication is
--- altered, or if the table is removed and added again. Callers store the string in outbox_registry and outbox_marks. They
--- compare it later to notice such a change, during which events may not have been published.
+-- altered, or if the table is removed from a publication and added again.
+--
+-- Such a change can lose events. For example, the slot does not deliver the events that were written while the table was
+-- not in the publication. To notice a change, callers store the string in outbox_registry and outbox_marks, and later
+-- compare it with the current result.
 CREATE FUNCTION outbox_publication_entry(outbox regclass, publication name, shards integer) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp

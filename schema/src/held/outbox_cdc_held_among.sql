@@ -1,9 +1,11 @@
 -- Returns those of the given aggregates that have events in outbox_held for a slot. An aggregate is identified by the hash
 -- of its type and ID. The CDC relay calls this function to find out which new events have to wait behind held events.
 --
--- The query forces the planner to use the index outbox_held_aggregate, because sorting is disabled and only that index
--- provides the order of the ORDER BY. The two conditions are deliberately not written as plain equalities on the columns.
--- With plain equalities, the planner would scan the primary key instead if the statistics show one large aggregate.
+-- The query is written so that the planner has to use the index outbox_held_aggregate:
+--
+-- - Sorting is disabled, and only that index provides the order of the ORDER BY.
+-- - The conditions on aggregate_hash and slot_name use BETWEEN and || '' instead of plain equalities. With plain
+--   equalities, the planner would scan the primary key if the table's statistics show one aggregate with many events.
 CREATE FUNCTION outbox_cdc_held_among(slot text, hashes bigint[]) RETURNS SETOF bigint
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

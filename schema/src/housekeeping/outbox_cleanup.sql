@@ -1,12 +1,14 @@
--- Deletes up to "batch" rows that were published more than "keep" ago, and returns their number. Housekeeping jobs call it.
--- It skips the rows that a running replay has yet to publish again. It also accepts an adopted table, which is an
--- application's own table whose inserts a trigger forwards to an outbox.
+-- Deletes up to "batch" rows that were published more than "keep" ago, and returns their number. Housekeeping jobs call
+-- this function. A replay publishes stored events again, so the function skips the rows that a running replay has yet to
+-- publish. The argument "outbox" can also be an adopted table, which is an application's own table whose inserts a trigger
+-- forwards to an outbox.
 --
 -- The function checks that the cutoff, now() - keep, is in the past. It would not be enough to check that "keep" itself is
--- positive: '1 month -29 days' is positive, but can give a cutoff in the future.
+-- positive. PostgreSQL considers '1 month -29 days' positive, but subtracting that interval across February can give a
+-- cutoff in the future.
 --
--- The DELETE repeats the conditions of its subquery. In a partitioned outbox, two partitions can each have a row with the
--- same id, and only one of those rows may have expired.
+-- The DELETE selects its rows by id, but also repeats the conditions of its subquery. The id alone is not enough: in a
+-- partitioned outbox, two partitions can each have a row with the same id, and perhaps only one of those rows has expired.
 CREATE FUNCTION outbox_cleanup(
   keep interval, batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox'
 ) RETURNS integer

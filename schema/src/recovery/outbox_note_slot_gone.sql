@@ -1,16 +1,20 @@
--- Records a possible gap for each shard whose slot is missing or invalidated. "slot" is the slot name without the shard's
--- suffix, and "shards" is the number of shards. admin/3_slot.sql, outbox_end_repair and outbox_slot_gone call this
--- function. Unlike outbox_slot_gone, it does not restore safety copies, so the caller can commit the gap before it starts
--- to restore them.
+-- Records a possible gap for each shard whose slot is lost, which means missing or invalidated. "slot" is the slot name
+-- without the shard's suffix, and "shards" is the number of shards. admin/3_slot.sql, outbox_end_repair and
+-- outbox_slot_gone call this function. Unlike outbox_slot_gone, this function does not restore safety copies, so the caller
+-- can commit the gap before it starts to restore them.
 --
--- 1. It handles the slots that the connector has used, but whose record in outbox_slots an earlier call has already
---    removed. Since that call, a new slot may have been created, used by writers and lost again, all before
---    outbox_slot_made could record the new slot. That would leave no trace, so the function extends the gap to the present.
--- 2. It removes the records of the other lost slots from outbox_slots, and records their gaps.
+-- The table outbox_slots has a row for each known slot. This function deletes the row of a lost slot, and outbox_slot_made
+-- adds a row again after a new slot has been created. The function takes these steps:
+--
+-- 1. It handles each lost slot that the connector has used, but that has no row in outbox_slots. An earlier call has
+--    deleted that row and recorded a gap. Suppose that a new slot was created after that call, and that writers relied on
+--    the new slot. If the new slot was lost too before outbox_slot_made ran, nothing shows that it ever existed. The
+--    function cannot rule this out, so it extends the gap to the present.
+-- 2. It handles each lost slot that still has a row in outbox_slots. It deletes the row, and records the gap.
 -- 3. It deletes the slot's entries in outbox_marks, which say which outbox rows the slot has seen.
 --
--- It returns true if it has changed something. The caller then has to commit before it creates a new slot, because
--- PostgreSQL cannot create a logical slot in a transaction that has written.
+-- The function returns true if it has changed something. The caller then has to commit before it creates a new slot,
+-- because PostgreSQL cannot create a logical slot in a transaction that has written.
 CREATE FUNCTION outbox_note_slot_gone(slot name, shards integer) RETURNS boolean
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

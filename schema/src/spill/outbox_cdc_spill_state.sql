@@ -1,9 +1,10 @@
--- Returns the state of a slot's spilled changes to "outboxctl spill", or no values if the slot has no row in outbox_spills.
+-- Tells "outboxctl spill" which changes it has already moved from a slot into the table outbox_held. All results are NULL
+-- if the slot has no row in outbox_spills.
 --
--- - "first_place" is the sequence number (outbox_held.place) of the first spilled change that still waits, or NULL if none
---   waits.
+-- - "first_place" is the sequence number (outbox_held.place) of the first spilled change that is still waiting for the
+--   relay, or NULL if none is waiting.
 -- - "end_lsn", "transaction_id" and "micros" are the end LSN, the ID and the commit time (in microseconds) of the last
---   spilled transaction. "end_lsn" is NULL if it lies beyond the end of this server's WAL.
+--   spilled transaction. "end_lsn" is NULL if the stored LSN lies beyond the end of this server's WAL.
 --
 -- If "is_check" is true, the function also records in outbox_spills.checked_at that the command has checked the slot. It
 -- skips that update if another transaction has locked the row.

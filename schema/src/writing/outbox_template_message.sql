@@ -1,6 +1,8 @@
--- Returns the statements of <table>_emit for the mode WAL_MESSAGE, which writes no row, only a logical decoding message.
--- outbox_generate_writers calls this function. "parts" has the values for the {{placeholders}}. is_row_form is true for the
--- row form, which is the overload for one event, and false for the array form, which writes several.
+-- Returns the statements of the write function <table>_emit for the mode WAL_MESSAGE, which writes no row, only a logical
+-- decoding message. outbox_generate_writers calls this function. "parts" has the values for the {{placeholders}}.
+--
+-- The write function has two overloads. The "row form" writes one event, and the "array form" writes several. is_row_form
+-- says for which overload the statements are meant.
 --
 -- The generated statements take these steps:
 --
@@ -8,15 +10,17 @@
 --    the catalog when the write function is generated. The checks run in the order that PostgreSQL uses for a row: first
 --    the columns that must not be null, then the check constraints in the order of their names. The row form passes an
 --    invalid event to the array form, which raises the error that names the violated rule. In the array form, OFFSET 0
---    keeps PostgreSQL from flattening the subquery, which would parse each payload once for each rule.
--- 2. They emit the message. The row form assigns the result to an unused variable, because an assignment is cheaper than
---    PERFORM, which starts the executor.
--- 3. They set the sequence outbox_separator, only to write a WAL record that no slot decodes. A message has the LSN at
---    which its WAL record ends, whereas a row has the LSN at which its record starts. A row that directly follows a message
---    would therefore have the same LSN. If a savepoint lies between the two, PostgreSQL may decode them in either order.
---    The extra record gives the row a higher LSN.
--- 4. They store a safety copy of each event, if the preceding check of the slots has decided that copies are needed. That
---    check leaves its decision in the PostgreSQL setting whose name is in copy_setting.
+--    keeps PostgreSQL from flattening the subquery. A flattened query would parse each payload once for each rule.
+-- 2. They emit the message. The row form assigns the result to an unused variable instead of using PERFORM. The assignment
+--    is cheaper, because PERFORM starts the executor.
+-- 3. They keep the message in order with a row that the transaction inserts next. A message has the LSN at which its WAL
+--    record ends, whereas a row has the LSN at which its record starts. A row that directly follows a message would
+--    therefore have the same LSN. If a savepoint lies between the two, PostgreSQL may decode them in either order. To
+--    prevent that, the statements call setval on the sequence outbox_separator. The call's only purpose is to write a WAL
+--    record that no slot decodes, which gives the row a higher LSN than the message.
+-- 4. They store a safety copy of each event, if copies are needed. Before these statements run, the write function checks
+--    the outbox's slots, and stores in a custom PostgreSQL setting whether copies are needed. The variable copy_setting
+--    holds the name of that setting.
 CREATE FUNCTION outbox_template_message(outbox regclass, parts jsonb, is_row_form boolean) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

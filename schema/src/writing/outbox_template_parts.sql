@@ -1,21 +1,24 @@
 -- Returns a JSON object with the values for the {{placeholders}} in the templates of a write function.
--- outbox_generate_writers and outbox_create_writer call this function. Each write function has a row form for one event,
--- and an array form for several events. Both forms are generated from the same templates, and differ only in these values.
+-- outbox_generate_writers and outbox_create_writer call this function. Each write function has two overloads: the "row
+-- form" writes one event, and the "array form" writes several. Both forms are generated from the same templates, and differ
+-- only in these values.
 --
 -- The less obvious values are:
 --
--- - events is a query that yields the events to be written. In the array form, it yields them in array order. It has its
---   unnest calls in the SELECT list, where they advance together and cost less than they would in FROM.
--- - given_ids and inserted_rows follow an equals sign in a WHERE clause, and select rows by event ID and by ctid. In the
---   row form, given_ids refers to the parameter "id" by its number, because in that clause the name "id" would mean the
---   table's column.
+-- - events is a query that yields the events to be written. In the array form, it yields them in array order. The query
+--   calls unnest in its SELECT list, where the calls step through their arrays together, and cost less than they would in
+--   FROM.
+-- - given_ids and inserted_rows complete the conditions "id = ..." and "ctid = ...", which select the rows of the written
+--   events. In the row form, given_ids refers to the parameter "id" as $6, because in that condition the name "id" would
+--   mean the table's column.
 -- - require_inserted and require_deleted are statements that fail unless exactly one row for each event was inserted or
 --   deleted.
 -- - as_arrays lists the arguments with which the row form calls the array form.
 -- - call_append and call_write are calls of <table>_append and <table>_write with the same events. In both forms,
---   call_append yields an array of positions.
--- - topic_is_accepted is the condition that a topic must meet if a writer names it for an event.
--- - max_json_record_bytes limits the size of a JSON payload that is stored together with such a topic.
+--   call_append yields an array with the column "position" of the inserted rows.
+-- - topic_is_accepted is the condition that an explicit topic must meet. An explicit topic is one that the writer names for
+--   an event, instead of the topic that follows from the aggregate type.
+-- - max_json_record_bytes limits the size of a JSON payload that is stored together with an explicit topic.
 CREATE FUNCTION outbox_template_parts(outbox regclass, is_row_form boolean) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

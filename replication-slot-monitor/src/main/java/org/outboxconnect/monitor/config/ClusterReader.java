@@ -11,9 +11,7 @@ import org.outboxconnect.monitor.config.ConnectClusterConfig.Connector;
 import org.outboxconnect.monitor.config.ConnectClusterConfig.Restart;
 
 /**
- * Reads the configuration keys below {@code connect-clusters}. Each call of a {@link Section}
- * method reads one key, and also declares that key's syntax and its text for the reference
- * documentation.
+ * Reads the configuration keys below {@code connect-clusters}. Each call of a {@link Section} method reads one key. The call also records the key's syntax and description, which appear in the reference documentation.
  */
 final class ClusterReader {
 

@@ -26,11 +26,11 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
 import org.outboxconnect.monitor.watch.ServerAccess;
 
 /**
- * Polls one server over one connection. It connects on demand and reconnects after an error, but it
- * does not resume polling while the backend of the broken connection still exists on the server.
+ * Polls one server over one connection. The poller connects on demand, and reconnects after an error.
  *
- * <p>Only one thread at a time may use a poller. If a poll is due while the previous poll is still
- * running, it is skipped, never queued. The driver limits connecting to five seconds, and {@link
+ * <p>A broken connection can leave its backend process running on the server. After reconnecting, the poller tries to terminate that backend, and does not resume polling until the backend has exited. Otherwise, each poll could leave another backend behind.
+ *
+ * <p>Only one thread at a time may use a poller. If a poll is due while the previous poll is still running, the new poll is skipped, never queued. The driver limits connecting to five seconds, and {@link
  * #DEADLINE} limits the rest of a poll.
  */
 public final class ServerPoller implements AutoCloseable {
@@ -58,7 +58,7 @@ public final class ServerPoller implements AutoCloseable {
    * Creates a poller that measures the WAL directory at each poll. It does not connect yet.
    *
    * @param server what to poll
-   * @param outboxes the outboxes in the database of that URL
+   * @param outboxes the outboxes in the database that the server's URL names
    * @param clock says when a sample was taken
    */
   public ServerPoller(ServerAccess server, List<OutboxWatch> outboxes, InstantSource clock) {
@@ -69,9 +69,9 @@ public final class ServerPoller implements AutoCloseable {
    * Creates a poller. It does not connect yet.
    *
    * @param server what to poll
-   * @param outboxes the outboxes in the database of that URL
-   * @param clock says when a sample was taken
-   * @param walDirectoryInterval the time between two measurements of the WAL directory's size. The
+   * @param outboxes the outboxes in the database that the server's URL names
+ * @param clock says when a sample was taken
+ * @param walDirectoryInterval the time between two measurements of the WAL directory's size. The
    *     polls in between report the last measured size
    */
   public ServerPoller(
@@ -151,9 +151,7 @@ public final class ServerPoller implements AutoCloseable {
   }
 
   /**
-   * Runs {@code work}, and aborts the connection if the work exceeds the deadline, whatever it is
-   * waiting for. A statement's own timeouts are not enough, because the server enforces them. This
-   * deadline also works if the server no longer responds.
+   * Runs {@code work}, and aborts the connection if the work exceeds the deadline, whatever the work is waiting for. A statement's own timeouts are enforced by the server, so they do not help if the server stops responding. This deadline is enforced by a timer in the monitor, so it works even then.
    */
   private <T> Reading<T> withinDeadline(Session current, Probe<Reading<T>> work) {
     AtomicBoolean passed = new AtomicBoolean();
@@ -221,9 +219,7 @@ public final class ServerPoller implements AutoCloseable {
   }
 
   /**
-   * Returns the age of the WAL that a slot has not confirmed. The age is measured at the current
-   * time, not at the start of the poll, because a query compares it with the current age of the
-   * outbox's rows.
+   * Returns the age of the WAL that a slot has not confirmed. A query compares this age with the current age of the outbox's rows. Both ages must refer to the same moment, so this method measures the WAL's age at the current time, not at the start of the poll.
    */
   private Optional<Duration> lag(String name, PositionedSlots slots, LagSource lags) {
     return slots.slots().stream()

@@ -68,9 +68,7 @@ record Placement(SchemaPart part, Map<String, Integer> versions, List<String> pa
   }
 
   /**
-   * Throws if a new outbox or inbox would be created in the preferred schema, which {@code
-   * outbox.migrations.schema} names, although another schema already has one. This application may
-   * have used the existing installation before that property was set or changed.
+   * Throws if the migrations would create a second outbox or inbox. {@code preferred} is the schema that {@code outbox.migrations.schema} names. Suppose that this application has used an outbox in schema A, and that the property is then set or changed to schema B. If {@link #found} does not find the outbox in A, the migrations would create a new one in B, and the application would stop using the old one.
    */
   void requireNoSecond(String preferred) {
     boolean wouldInstall = found().isEmpty() && !homes().contains(preferred);
@@ -109,7 +107,7 @@ record Placement(SchemaPart part, Map<String, Integer> versions, List<String> pa
   /**
    * Returns the schema of the installation that the application uses if no property names a schema.
    * That is the first installation on the search path or, failing that, the installation in {@code
-   * outbox_connect}. An installation in any other schema may belong to another service.
+   * outbox_connect}. An installation in any other schema is ignored, because it may belong to another service.
    */
   Optional<String> found() {
     return onPath().or(() -> Optional.of(Installations.OWN_SCHEMA).filter(homes()::contains));

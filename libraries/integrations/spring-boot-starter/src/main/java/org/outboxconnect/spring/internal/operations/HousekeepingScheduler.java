@@ -22,10 +22,11 @@ import org.springframework.context.SmartLifecycle;
 
 /**
  * Schedules the housekeeping jobs, so that in each interval only one instance of the application
- * runs each job. An instance runs one job at a time, and uses one connection. All instances wake at
- * the same moments, which are the multiples of the interval since the epoch, and try to take each
- * due job's advisory lock. The instance that gets the lock holds it for two seconds, so that the
- * other instances fail to get it. That instance then releases the lock and runs the job. If the
+ * runs each job. An instance runs one job at a time, and uses one connection.
+ *
+ * <p>All instances wake at the same moments, which are the multiples of the interval since the epoch. Each instance then tries to take the advisory lock of each due job. The instance that gets a lock holds it for two seconds, so that an instance that wakes slightly later also fails to get it. The lock's holder then releases the lock and runs the job.
+ *
+ * <p>If the
  * instances' clocks differ by more than two seconds, or if a long job has delayed an instance, a
  * job can run twice, which is harmless.
  */
@@ -89,7 +90,7 @@ final class HousekeepingScheduler implements SmartLifecycle {
     }
   }
 
-  /** Waits until jobs are due, runs them, and returns the time at which it found them due. */
+  /** Waits until at least one job is due, and runs the due jobs whose lock this instance gets. Returns the time at which the wait ended. */
   private long runNext(long since, long holdMillis) throws InterruptedException {
     long next = jobs.stream().mapToLong(job -> job.nextRunAfter(since)).min().orElseThrow();
     Thread.sleep(Math.max(0, next - System.currentTimeMillis()));
