@@ -1,33 +1,38 @@
--- Checks the arguments of outbox_adopt, and returns the adoption with its plan filled in. It changes nothing in the
--- database. outbox_adopt makes a trigger forward the inserts of an existing table to an outbox. It can be called again for
--- the same table, to resume or repair the adoption, or to change the mapping from the table's columns to the fields of an
--- event. The variable "stored" holds the settings that an earlier call has saved.
+-- Checks the arguments of outbox_adopt, and returns the adoption with its plan filled in. This function changes nothing in
+-- the database.
+--
+-- outbox_adopt makes a trigger forward the inserts of an existing table to an outbox. An operator can call outbox_adopt
+-- again for the same table, to resume or repair the adoption, or to change the mapping from the table's columns to the
+-- fields of an event. The variable "stored" holds the settings that an earlier call has saved.
 --
 -- These terms are used below:
 -- - The previous relay is the program that published the table before the adoption. A row is "waiting" if that relay would
 --   send it.
 -- - The marker is the column in which the table records that a row is published.
+-- - The list is the table outbox_adoption_rows. It holds the IDs of rows that count as forwarded.
 -- - adoption.backlog says where the existing unsent events are: in the "table" or in a "slot". It is "none" if no existing
 --   row is to be sent.
--- - adoption.tracking says how forwarded rows are recognized: by their "marker", or by a "list" in outbox_adoption_rows. It
---   is "none" if they cannot be recognized.
--- - has_gap means that the trigger was missing or disabled for a while, or that the table was replaced.
+-- - adoption.tracking says how forwarded rows are recognized: by their "marker", or by the "list". It is "none" if they
+--   cannot be recognized.
+-- - A gap (has_gap) means that the trigger was missing or disabled for a while, or that the table was replaced.
 -- - An open question is a doubt about the table that the caller has to resolve, usually with another argument.
 --
 -- The function takes these steps:
 -- 1. It sets adoption.state. A state of NULL tells outbox_adopt to start from the beginning, and to examine the existing
---    rows for unsent events. A new adoption has that state. An earlier adoption gets it if its rows have to be examined
---    again, for example after a gap.
+--    rows for unsent events. A new adoption has the state NULL. An earlier adoption is reset to NULL if its rows have to be
+--    examined again, for example after a gap.
 -- 2. It chooses the tracking.
--- 3. It decides which waiting rows are added to the list without being sent, and stores the condition for them in
---    adoption.presumed_sent.
--- 4. It collects all open questions, and refuses the adoption with one error if there are any. A call that only changes the
---    mapping must not fail because of a question that was already open before that call. Such a call therefore ignores most
---    results of outbox_adoption_findings, except for those of the rules "bypass" and "waiting-index".
--- 5. If the caller of a new adoption chose to send no existing rows, but no row is unsent anyway, then nothing is skipped.
---    The function then records the backlog as "table" instead of "none", provided that the marker is used and no other
---    column seems to decide which rows are waiting. Any row that is later found without its marker is thus known to be a
---    row that the trigger has missed.
+-- 3. It decides which waiting rows are to be treated as already sent, and stores an SQL condition for those rows in
+--    adoption.presumed_sent. outbox_adopt later adds them to the list without sending them.
+-- 4. It collects all open questions, and refuses the adoption with one error if there are any. Most questions come from the
+--    function outbox_adoption_findings. A call that only changes the mapping must not fail because of a question that was
+--    already open before that call. For such a call, the only results of outbox_adoption_findings that count are those of
+--    the rules "bypass" and "waiting-index".
+-- 5. It may change the backlog of a new adoption from "none" to "table". With "none", a row without its marker could later
+--    be either an old row that was skipped on purpose, or a row that the trigger has missed. But if the table has no unsent
+--    row at the adoption, no row is skipped, and only the second explanation remains. The backlog "table" records that
+--    fact. The function makes this change only if the tracking is "marker", and no other column seems to decide which rows
+--    are waiting.
 CREATE FUNCTION outbox_plan_adoption(INOUT adoption outbox_adoptions, slot text, publication text, send_unpublished boolean)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -131,8 +136,9 @@ COMMENT ON FUNCTION outbox_plan_adoption(outbox_adoptions, text, text, boolean) 
 -- send published events again, or skip an event.
 --
 -- If the caller of outbox_adopt has named no slot, the backlog is "table", or "none" if send_unpublished is false. If the
--- caller has named a slot, the backlog is "slot", and the function checks that this slot can be read. With a slot, updates
--- of rows are not sent, because Debezium's outbox transform, EventRouter, ignores updates too.
+-- caller has named a slot, the backlog is "slot", and the function checks that this slot can be read. An adoption that
+-- takes over a slot does not send updates of rows. That matches the behavior of Debezium's outbox transform, EventRouter,
+-- which ignores updates.
 CREATE FUNCTION outbox_plan_backlog(INOUT adoption outbox_adoptions, send_unpublished boolean)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -2,9 +2,10 @@
 -- found by their flags. A flag is a row of outbox_fallback that marks an outbox row as a fallback row. Each result names
 -- the outbox table, the flag's LSN, and the position and ID of the outbox row.
 --
--- OutboxCdcSource calls this function before it hands new changes from the slot over for sending, because fallback rows
--- have to be published first. There is almost never a flag. The function therefore returns early if outbox_fallback is
--- small on disk and has no rows.
+-- Fallback rows have to be published before newer events, so OutboxCdcSource calls this function before it sends new
+-- changes from the slot. These calls almost never find a flag. The function therefore first checks whether outbox_fallback
+-- is empty, and returns at once if it is. That check is cheap only if the table is small on disk, including its deleted
+-- rows, so the function skips the check for a larger table.
 CREATE FUNCTION outbox_cdc_fallback(slot text, publication text, max_rows integer)
 RETURNS TABLE (schema_name name, table_name name, flag_lsn pg_lsn, row_position bigint, row_id uuid)
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
@@ -40,9 +41,11 @@ COMMENT ON FUNCTION outbox_cdc_fallback(text, text, integer) IS
   'Private: the oldest fallback rows that the connector of a slot has to publish.';
 
 -- Returns the oldest flags of one shard of an outbox, for outbox_cdc_fallback. "shards" is the number of shards, and
--- "shard" selects one of them. The function disables sorting, so that the planner reads the flags in the order of the
--- index. Statistics from before an outage show an empty table, and with those statistics the planner would choose to sort
--- all flags.
+-- "shard" selects one of them.
+--
+-- The function disables sorting, so that the planner reads the flags in the order of the index. The table is normally
+-- empty, but an outage of the slot can fill it with flags while its statistics still show an empty table. With those
+-- statistics, the planner would choose to sort all flags.
 CREATE FUNCTION outbox_next_flags(outbox regclass, shards integer, shard integer, max_rows integer) RETURNS SETOF outbox_fallback
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_sort = off

@@ -1,12 +1,16 @@
--- Decides which logical decoding messages are meant for a slot. The connector, outboxctl spill and the recovery of a slot
--- need this check, because every slot receives every message, and any role can write a message.
+-- Returns the latest commit time that a logical decoding message may have in order to count as an event for a slot. Every
+-- slot receives every message, and any role can write a message. The connector, outboxctl spill and the recovery of a slot
+-- therefore use the result to decide which messages are meant for their slot.
 --
--- "prefix" is the message's prefix, which names an outbox in the form outbox.<schema>.<table>. The result is the latest
--- commit time that a message with this prefix may have in order to count as an event:
--- - For an outbox of this slot or publication, the result is outbox_registry.messages_until. That is infinity while the
---   relay reads messages. If the relay has never read messages, or the table is not registered, the result is 1970-01-01.
--- - For a table that belongs to neither this slot nor this publication, the result is -infinity.
--- - If the prefix names no table, the result is NULL.
+-- "prefix" is the message's prefix, which names a table in the form outbox.<schema>.<table>. If that table belongs to this
+-- slot or to this publication, the result is based on the column messages_until of outbox_registry:
+-- - While the relay reads messages, the result is infinity, so every message counts.
+-- - After the write functions have stopped writing messages, open transactions can still commit some. The result is then
+--   the deadline for those commits.
+-- - If the relay has never read messages, or the table is not registered, the result is 1970-01-01, so no message counts.
+--
+-- If the table belongs to neither this slot nor this publication, the result is -infinity. If the prefix names no table,
+-- the result is NULL.
 CREATE FUNCTION outbox_cdc_messages_until(slot text, publication text, prefix text) RETURNS timestamptz
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,6 +1,9 @@
--- Returns the outbox's baseline, which is a value of the column "position". Every row above the baseline was written after
--- the slot was created, so the slot has seen that row. outbox_mark_published marks only those rows as published. Other
--- callers, such as outbox_resend, use the baseline to find the rows that the slot may have missed.
+-- Returns the outbox's baseline, which is a value of the column "position". Every row with a position above the baseline
+-- was written after the slot was created, so the slot has seen that row. A row at or below the baseline may be older than
+-- the slot, so the slot may have missed it.
+--
+-- outbox_mark_published therefore marks only rows above the baseline as published. Other callers, such as outbox_resend,
+-- use the baseline to find the rows that the slot may have missed.
 --
 -- The result is NULL if no baseline is recorded, or if the recorded baseline belongs to another server, slot, publication
 -- or number of shards.

@@ -2,7 +2,8 @@
 -- whose LSN the relay has confirmed to the slot. Heartbeats from another PostgreSQL cluster, and heartbeats with a time in
 -- the future, are ignored.
 --
--- The view outbox_status computes the relay's delay from the result, and outbox_beat deletes the heartbeats before it.
+-- The view outbox_status computes the relay's delay from the result, and outbox_beat deletes the heartbeats that are older
+-- than the result.
 CREATE FUNCTION outbox_read_until(slot text) RETURNS timestamptz
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp

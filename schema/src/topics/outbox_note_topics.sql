@@ -1,19 +1,21 @@
--- Records the explicit topics that a relay has declared in its setting explicit.topics. These are the topics that a writer
--- may name for an event, instead of the topic that the aggregate type selects. outbox_note_payloads calls this function
--- whenever a relay registers, and outbox_allow_topics calls it too.
+-- Records the list of topics in a relay's setting explicit.topics. These are the topics that a writer may name for an
+-- event, instead of the topic that the aggregate type selects. outbox_note_payloads calls this function whenever a relay
+-- registers, and outbox_allow_topics calls it too.
 --
--- "listed" is the list of topics. "relay" is the slot name of a CDC relay, 'polling relay' for every polling relay, or 'no
--- relay' for outbox_allow_topics.
+-- "listed" is the list of topics. "relay" is the name under which the list is recorded. That name is the slot name for a
+-- CDC relay, 'polling relay' for every polling relay, and 'no relay' for a call from outbox_allow_topics.
 --
--- A new list normally replaces the previous list with the same relay name. Polling relays are the exception, because during
--- a rolling deployment, polling relays with different lists run side by side. Each of these relays keeps renewing its own
--- list by registering again, and writers may use the topics of all these lists. A polling relay's list expires if it has
--- not been renewed for a minute.
+-- A new list normally replaces the previous list with the same relay name. The name 'polling relay' is the exception.
+-- During a rolling deployment, polling relays with different lists run side by side, so several lists can have that name.
+-- Writers may use the topics of all these lists. Each polling relay keeps renewing its own list by registering again, and a
+-- list expires if it has not been renewed for a minute.
 --
--- 1. If the list is already recorded and no other list has to be deleted, the function at most renews the list's time. It
---    does so only for a polling relay's list that is not empty and is older than 20 seconds.
--- 2. In all other cases, the function deletes the replaced or expired lists, and records the given list. If that changes
---    the accepted topics, it regenerates the write functions, because the accepted topics are part of their source.
+-- There are two cases:
+-- - The given list is already recorded, and no other list has to be deleted. If the list belongs to a polling relay, is not
+--   empty and was last renewed more than 20 seconds ago, the function renews it. Otherwise the function does nothing.
+-- - The given list is new, or another list has to be deleted. The function deletes the replaced or expired lists, and
+--   records the given list. The accepted topics are part of the source code of the write functions. So if the accepted
+--   topics have changed, the function also regenerates the write functions.
 CREATE FUNCTION outbox_note_topics(outbox regclass, relay text, listed text[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

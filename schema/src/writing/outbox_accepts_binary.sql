@@ -2,11 +2,14 @@
 -- value. "entry" is the outbox's row in outbox_registry. The function is called when the write functions are generated, and
 -- by other functions that need to know whether such events can be written.
 --
--- The result is true if both of these conditions hold:
+-- Not every relay can publish such events, so a relay reports whether it can when it registers. The result is true if both
+-- of these conditions hold:
 --
--- - A relay, or a call of outbox_allow_binary, has declared that such events can be published (binary_payloads).
--- - None of the outbox's current relays has declared that it cannot publish them (text_only_relays). That array identifies
---   a CDC relay by its slot name, and every polling relay by the name 'polling relay'.
+-- - The column binary_payloads is true. It is set when a relay reports that it can publish such events, or by a call of
+--   outbox_allow_binary.
+-- - None of the outbox's current relays is in the column text_only_relays, which lists the relays that have reported that
+--   they cannot publish such events. That array identifies a CDC relay by its slot name, and every polling relay by the
+--   name 'polling relay'.
 CREATE FUNCTION outbox_accepts_binary(entry outbox_registry) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -33,14 +33,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Validates each outbox insert before Debezium's EventRouter transform, the converters, the
- * producer or the broker can reject it. An event that can't be sent fails the task, or goes to a
- * quarantine topic. Put this SMT before {@code OutboxHeaders} and EventRouter, without a predicate.
+ * producer or the broker can reject it. Depending on {@code on.violation}, an event that cannot be sent fails the task, goes to a quarantine topic, or is parked by {@code OutboxCdcSource}. Put this SMT before {@code OutboxHeaders} and EventRouter, without a predicate.
  *
  * <p>This SMT never changes a record. If it lets a record pass, it returns the same object. Safe
- * for use by many threads once configured. The first event of an aggregate type can block while the
- * guard waits for Kafka's list of topics, which it needs to detect colliding topic names. Two names
- * collide if they differ only in dots and underscores, because Kafka treats those characters as
- * equal.
+ * for use by many threads once configured.
+ *
+ * <p>Kafka treats dots and underscores in topic names as equal, so two names that differ only in those characters collide. To detect a collision, the guard needs Kafka's list of topics. The call for the first event of an aggregate type can therefore block until that list arrives.
  *
  * @param <R> the type of the records. Debezium's change events are source records.
  */
@@ -189,7 +187,7 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   /**
    * Returns the given record if nothing is wrong with it. If the event is invalid and {@code
    * on.violation} is {@code quarantine}, returns a record for the quarantine topic instead. Returns
-   * null, which drops the record, for a probe, for a change of an outbox table that adds no row,
+   * null, which drops the record, for a probe, for an update, delete or truncate of an outbox table,
    * and for a heartbeat whose offset would skip events.
    *
    * @throws DataException if the event is invalid and {@code on.violation} is {@code fail}, if the

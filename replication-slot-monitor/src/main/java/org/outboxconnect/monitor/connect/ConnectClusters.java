@@ -36,10 +36,8 @@ public final class ConnectClusters implements AutoCloseable {
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
             new SmallThreads("outbox-monitor-connect"),
-            new ThreadPoolExecutor
-                // This policy silently drops the tasks that the HttpClient still submits to the
-                // executor shortly after close().
-                .DiscardPolicy());
+            // The HttpClient still submits tasks shortly after close(). Drop them silently.
+            new ThreadPoolExecutor.DiscardPolicy());
     if (configs.isEmpty()) {
       // No cluster is configured, so do not create an HttpClient. It would start a thread at once,
       // even though it is never used.

@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the {@link History} of what earlier tasks have found, asks the {@link Policy} what to do
- * about each observation, and requests every restart. Thread-safe.
+ * Requests a restart of the task whenever the {@link Policy} decides that one is needed. Thread-safe.
+ *
+ * <p>The policy decides from two inputs. An {@link Observation} is something that this task has seen, such as a stalled record or a failure. The {@link History} is what the connector's earlier tasks have learned about failing topics and events. This class keeps the history, and passes it on to the next task in the restart request. All of a task's restart requests come from this class.
  */
 final class Supervisor {
 
@@ -37,10 +38,9 @@ final class Supervisor {
   private volatile @Nullable Request last;
 
   /**
-   * Reads what the earlier tasks have found.
+   * Reads the history from the previous task's restart request, which is one of this task's settings.
    *
-   * @throws ConnectException if the previous task was blocked by a missing topic, and this task
-   *     cannot hold that topic's events back in order to continue with the others
+   * @throws ConnectException if the previous task was blocked in a send to a missing topic, and this task cannot hold that topic's events while it sends the events of other topics
    */
   Supervisor(ConnectorModel connector, Policy policy, Surroundings outside) {
     this.policy = policy;
@@ -77,7 +77,7 @@ final class Supervisor {
     return policy.decide(observation, history, ticker.epochMillis());
   }
 
-  /** Acts on a measurement of the running task. */
+  /** Asks the policy about a periodic observation of the running task, and requests a restart if one is needed. Does nothing if this task has recently requested a restart. */
   void watch(Observation observation) {
     Request pending = last;
     if (pending == null || ticker.nanos() - pending.atNanos >= REPEAT_NANOS) {
@@ -86,9 +86,7 @@ final class Supervisor {
   }
 
   /**
-   * Requests a restart if the {@link Verdict}, which is the policy's decision, calls for one. This
-   * method reports the verdict's explanation to operators, and the request passes the verdict's
-   * history to the new task.
+   * Requests a restart if the policy's decision calls for one. The decision is a {@link Verdict}, which also contains an explanation and an updated history. This method reports the explanation to operators, and puts the history into the request for the new task.
    */
   void restartIfDue(Verdict verdict) {
     Verdict.Restart restart = verdict.restart();

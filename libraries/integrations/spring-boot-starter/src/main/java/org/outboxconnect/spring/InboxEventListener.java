@@ -11,16 +11,20 @@ import org.outboxconnect.client.consumer.InboxMessage;
 /**
  * Applies each event from Kafka once. The method runs in a Spring transaction that also records the
  * event in the inbox. If the method throws, the transaction rolls back and the event is retried.
- * After the last attempt, the event is dead-lettered. If the method has failed to connect to
- * another service, the event is not dead-lettered. Instead, the event's partition waits until the
- * service is available.
+ * After the last attempt, the event is dead-lettered. A failure to connect to another service is treated differently: the event is not dead-lettered, and its partition waits until that service is available.
  *
  * <p>{@code @Transactional("name")} selects another transaction manager. The inbox row is then
  * written to that manager's database.
  *
- * <p>The method returns {@code void} and takes, in any order: the event, which the application's
- * JSON mapper reads from the payload; a {@link UUID} marked {@link EventId}; and an {@link
- * InboxMessage}. The method must take at least the event or the {@code InboxMessage}. An event
+ * <p>The method returns {@code void}. It can take the following parameters, in any order:
+ *
+ * <ul>
+ *   <li>the event, which the application's JSON mapper reads from the payload
+ *   <li>a {@link UUID} marked {@link EventId}
+ *   <li>an {@link InboxMessage}
+ * </ul>
+ *
+ * <p>The method must take at least the event or the {@code InboxMessage}. An event
  * parameter of type {@code byte[]} gets the exact payload. An event parameter whose type is an
  * interface or base class gets the events of its subtypes. Only a method without an event parameter
  * is called for a tombstone.

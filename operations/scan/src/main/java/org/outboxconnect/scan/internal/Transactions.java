@@ -12,7 +12,7 @@ import org.outboxconnect.scan.internal.Publish.Place;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * Finds the database transaction in which a call of the scanned source code runs. This class
+ * Finds the database transaction in which a method call in the scanned source code runs. This class
  * examines the routine (method or function) that contains the call, and then that routine's
  * callers.
  */
@@ -76,8 +76,7 @@ final class Transactions {
   /**
    * Returns the method that needs {@code @Transactional} for the routine to run in a transaction.
    * Usually that is the routine itself. However, Spring ignores the annotation when a bean calls
-   * its own method. If the routine is called in that way, the result is the outermost method of the
-   * bean that leads to the routine.
+   * its own method. So if another method of the same bean calls the routine, the result is the bean's outermost method in that chain of calls.
    */
   Routine methodToAnnotate(Routine routine) {
     return outermost(routine, new HashSet<>());

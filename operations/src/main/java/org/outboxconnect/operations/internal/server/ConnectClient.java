@@ -34,7 +34,7 @@ public final class ConnectClient {
 
   /**
    * Matches the paths of the requests that get the short timeout, {@link #QUICK_TIMEOUT}. A worker
-   * answers these requests from memory, so a worker that takes longer is considered frozen.
+   * answers these requests from memory, so a worker that takes longer is considered unresponsive.
    */
   private static final Pattern QUICK = Pattern.compile("/connectors\\?.*|/connectors/[^/]+/topics");
 

@@ -70,9 +70,9 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
 
   /**
    * Whether the outbox is the default table in the schema {@code outbox_connect}, and the database
-   * has no other installation. A polling connector with the unqualified table name {@code outbox}
-   * then reads this outbox, because it looks in {@code outbox_connect} if its search path has no
-   * outbox. The query counts the tables named {@code outbox_marks}, because each installation has
+   * has no other installation. Suppose that a polling connector is configured with the unqualified table name {@code outbox}. If the connector finds no outbox on its search path, it looks in {@code outbox_connect}. So if there is no other installation, the connector must be reading this outbox.
+   *
+   * <p>The query counts the tables named {@code outbox_marks}, because each installation has
    * one such table.
    */
   private static boolean isOnlyOneInOwnSchema(PostgresDatabase database, Outbox outbox) {

@@ -17,7 +17,7 @@ public record Lsn(long bytes) implements Comparable<Lsn> {
     }
   }
 
-  /** Bytes from another position to this one; negative if this one comes first. */
+  /** Returns how many bytes this position lies after {@code other}. The result is negative if this position lies before {@code other}. */
   public long minus(Lsn other) {
     return bytes - other.bytes;
   }

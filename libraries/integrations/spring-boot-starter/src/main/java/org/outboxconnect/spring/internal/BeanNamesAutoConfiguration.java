@@ -124,8 +124,7 @@ public final class BeanNamesAutoConfiguration {
     BeanDefinition definition = beans.getBeanDefinition(from);
     beans.removeBeanDefinition(from);
     beans.registerBeanDefinition(to, definition);
-    // If the renamed bean has @Bean methods, make their definitions refer to its new name. Spring's
-    // conditions must be able to find the types of those beans while the temporary name is in use.
+    // The renamed bean may have @Bean methods. The definitions of the beans that those methods create refer to the renamed bean by name, so update these references. Spring's conditions need them to find the types of the created beans while the temporary name is in use.
     Stream.of(beans.getBeanDefinitionNames())
         .map(beans::getBeanDefinition)
         .filter(made -> from.equals(made.getFactoryBeanName()))

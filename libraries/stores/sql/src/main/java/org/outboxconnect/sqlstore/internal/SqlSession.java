@@ -24,8 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A polling relay's access to an SQL outbox for the lifetime of one {@link Lease}, through which
- * the relay owns its buckets. The session runs the relay's statements while the lease lasts. It is
+ * A polling relay's access to an SQL outbox. The relay owns its buckets through a {@link Lease}, which expires unless it is renewed. A session has one lease, and runs the relay's statements while that lease lasts. It is
  * not a database session, and keeps no connection of its own.
  */
 final class SqlSession implements StoreSession {
@@ -52,9 +51,7 @@ final class SqlSession implements StoreSession {
     this.parked = new ParkedRows(store.table, columns, lease);
     reader.useLanes(hasLanes);
     endAbandoned();
-    // Keep the lease in store.abandoned, the set of leases that the next session must end, until
-    // begin() returns. If begin() fails because the database's reply is lost, its insert may still
-    // have created the lease.
+    // If begin() fails because the database's reply is lost, its insert may still have created the lease. The next session must then end that lease, and it ends those in store.abandoned. So keep the lease in that set until begin() has succeeded.
     store.abandoned.add(lease.id);
     store.call(sql -> lease.begin(sql, store.instance));
     store.abandoned.remove(lease.id);
@@ -148,9 +145,7 @@ final class SqlSession implements StoreSession {
 
   /**
    * Marks events as published. With {@code confirm}, the session must also prove that it still owns
-   * its buckets, and that everything it has read is durable. Checking the lease is enough for that,
-   * because these databases make a commit visible only once it is as durable as their settings
-   * require.
+   * its buckets, and that everything it has read is durable. A check of the lease proves the ownership. Durability needs no check, because the databases of this store make a commit visible only once it is as durable as their settings require.
    */
   @Override
   public void mark(List<Event> events, boolean confirm) throws StoreException {

@@ -43,8 +43,7 @@ public enum Rule {
   }
 
   /**
-   * Returns advice on how to fix a violation of this rule. The advice does not cover the
-   * alternative of quarantining the event. Error messages show this text as their hint.
+   * Returns advice on how to fix a violation of this rule. Error messages show this text as their hint. The advice does not mention that the event could be quarantined instead.
    */
   public String hint() {
     return hint;
