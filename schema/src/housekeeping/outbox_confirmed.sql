@@ -2,9 +2,10 @@
 -- "slot" is the name from which the shards' slot names are derived. outbox_mark_published and outbox_change_shards use the
 -- result to find out how far the relays have published.
 --
--- The result is NULL if a slot has skipped changes, because something other than the relay has advanced or recreated it. It
--- is also NULL if a shard has no slot. That shard may be behind the others, so its rows up to their LSN may not have been
--- published.
+-- The result is NULL in two cases, in which the confirmed LSNs do not prove that the earlier events were published:
+--
+-- - A slot has skipped changes, because something other than the relay has advanced or recreated the slot.
+-- - A shard has no slot. That shard may have published less than the other shards have confirmed.
 CREATE FUNCTION outbox_confirmed(slot name, shards integer) RETURNS pg_lsn
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,18 +1,21 @@
--- Records whether the connector OutboxCdcSource can send spilled events for a slot, and optionally makes the caller the
--- only reader of those events. The connector calls it with each heartbeat, and whenever it begins a session. A session here
--- is one connection of the connector to the slot.
+-- Records whether the connector OutboxCdcSource can send spilled events for a slot, and returns the state of spilling for
+-- that slot. A "session" is one connection of the connector to the slot. The connector calls this function whenever it
+-- begins a session, and also with each heartbeat. Only one session may read the spilled events, and a call for a new
+-- session makes that session the reader.
 --
 -- Arguments:
--- - "session" is the ID of the new session, which becomes the only reader. A heartbeat passes NULL, which keeps the current
---   reader.
+-- - "session" is the ID of the new session. A heartbeat passes NULL, which keeps the current reader.
 -- - "refusal" is the reason why the connector's configuration rules out spilling, or NULL if spilling is allowed.
--- - "stored_micros" is the commit time in the connector's stored offset, in microseconds since 1970.
+-- - "stored_micros" is the commit time in the offset that Kafka Connect has stored for the connector, in microseconds since
+--   1970. This function uses that time to recognize the offset.
 --
 -- Results:
--- - "is_offset_stale" is true if spilled changes were waiting when this session, or an earlier session, began with the same
---   stored offset. Such an offset does not prove that those changes were sent.
--- - "inherited_until" is the last value of outbox_held.place that was spilled on another PostgreSQL cluster, before the
---   database moved to this cluster.
+-- - "is_offset_stale" is true if the stored offset does not prove that the spilled changes were sent. If spilled changes
+--   are waiting when a session begins, this function remembers the stored offset. The offset is stale for as long as it
+--   equals the remembered one, in this session and in later sessions.
+-- - "inherited_until" matters after the database has moved to another PostgreSQL cluster. The column outbox_held.place
+--   numbers the spilled changes. The changes up to this number were spilled before the move, so their LSNs belong to the
+--   old cluster's WAL.
 -- - "end_lsn", "transaction_id" and "micros" are the end LSN, the ID and the commit time of the last spilled transaction.
 --   "end_lsn" is NULL if it lies beyond the end of this server's WAL.
 CREATE FUNCTION outbox_cdc_spill_reader(slot text, session uuid, refusal text, stored_micros bigint,

@@ -1,5 +1,5 @@
--- Creates or replaces one overload of the write function <table><suffix>. That overload is either the row form, which
--- writes one event, or the array form, which writes several. outbox_generate_writers calls this function.
+-- Creates or replaces one overload of the write function <table><suffix>, such as outbox_write. That overload is either the
+-- row form, which writes one event, or the array form, which writes several. outbox_generate_writers calls this function.
 --
 -- - entry is the outbox's row in outbox_registry.
 -- - element_type is the result type of the row form. The array form returns an array of that type.
@@ -7,16 +7,17 @@
 -- - statements is the PL/pgSQL code that writes the events.
 -- - purpose is the part of the write function's COMMENT that describes its write mode.
 --
--- A function counts as ours if its source contains made_here, the line that identifies a generated function. The steps are:
+-- The source of each generated function contains the comment line in the constant made_here. A function counts as ours if
+-- its source contains that line. The steps are:
 --
--- 1. Fail if a function with this name is not ours, even if it has other argument types. PostgreSQL would call that
---    function in place of ours whenever it fits a caller's arguments better. Also fail if a function of ours belongs to a
---    role other than the table's owner, because CREATE OR REPLACE would keep that owner.
--- 2. Build the signature and the body. The parameters of the row form have the names of the table's columns. Callers can
---    therefore pass them by name, and the conditions that <table>_emit copies from the table's constraints can refer to
---    them.
--- 3. Return if the existing function would not change. A relay also runs this code, and a PostgreSQL event trigger may
---    refuse DDL from the relay's role.
+-- 1. Fail if the schema has a function with this name that is not ours, even if it has other argument types. PostgreSQL
+--    would call that function in place of ours whenever it fits a caller's arguments better. Also fail if our function
+--    belongs to a role other than the table's owner, because CREATE OR REPLACE would not change the function's owner.
+-- 2. Build the signature and the body. The parameters of the row form have the names of the table's columns, so callers can
+--    pass them by name. <table>_emit also depends on these names: its body contains copies of the table's constraint
+--    conditions, and the column names in those conditions then refer to the parameters.
+-- 3. Return if the existing function would not change. This avoids needless DDL, because a relay also runs this code, and a
+--    PostgreSQL event trigger may refuse DDL from the relay's role.
 -- 4. Create or replace the function. An existing function keeps its privileges. A new function is given to the table's
 --    owner, and PUBLIC may not call it.
 CREATE FUNCTION outbox_create_writer(

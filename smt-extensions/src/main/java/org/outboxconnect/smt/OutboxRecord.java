@@ -21,9 +21,9 @@ import org.outboxconnect.smt.internal.plugin.RecordHeaders;
 import org.outboxconnect.smt.internal.plugin.SingleRelease;
 
 /**
- * Sends an event with an explicit topic to that topic. An explicit topic is a topic that the writer
- * has named, instead of the topic that the aggregate type selects. Put this SMT after Debezium's
- * EventRouter transform. It never changes its input, and is thread-safe.
+ * Routes an event to its explicit topic, if it has one. Normally, the aggregate type selects an event's topic. The writer can name a topic instead, which is called an <i>explicit topic</i>.
+ *
+ * <p>Put this SMT after Debezium's EventRouter transform. This SMT never changes its input, and is thread-safe.
  *
  * @param <R> record type
  */

@@ -46,8 +46,7 @@ final class SlotReader implements AutoCloseable {
   private long received;
 
   /**
-   * The LSN before which every commit has been received, not counting the transaction that {@link
-   * #next} has just returned.
+   * The LSN to which the slot may be advanced. Unlike {@link #received}, this LSN does not cover the transaction that the latest call of {@link #next} has returned, because the caller has yet to store that transaction.
    */
   private long reached;
 

@@ -46,8 +46,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
 
   /**
    * If the producer splits more batches than this between two periodic checks, this sender reduces
-   * the batch size. Kafka clients up to 4.1 split and retry a batch without end if it exceeds the
-   * topic's limit.
+   * the batch size. The reason is that Kafka clients up to 4.1 split and retry a batch without end if the batch exceeds the topic's size limit.
    */
   private static final int MAX_SPLITS_PER_CHECK = 20;
 
@@ -128,10 +127,9 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   }
 
   /**
-   * Checks the configured list of topics whose records the application sends through the outbox.
-   * Warns about each listed topic that is missing, or that the relay may not write to. Nothing else
-   * would reveal a misspelled name in the list: the application's sends to the correctly spelled
-   * topic would bypass the outbox, and would still arrive.
+   * Warns about each listed topic that is missing, or that the relay may not write to. The list is the setting that names the topics whose records the application sends through the outbox.
+ *
+ * <p>Only this warning reveals a misspelled name in the list. Suppose that the list contains {@code ordres} instead of {@code orders}. The application's sends to {@code orders} then bypass the outbox, but their records still arrive in Kafka.
    */
   public void warnAboutMissing(ExplicitTopics listed) throws InterruptedException {
     Set<String> literals = new HashSet<>(listed.entries());
@@ -169,10 +167,9 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   }
 
   /**
-   * Returns the cluster's ID, which this relay declares to the other relays of the outbox. The
-   * result is null while this sender is disconnected, even if the ID is known. A relay that is
-   * stopping leaves its remaining events to any relay that has declared a cluster, and a
-   * disconnected relay could not publish those events.
+   * Returns the Kafka cluster's ID, or null while this sender is disconnected.
+ *
+ * <p>This relay announces the cluster to the other relays of the outbox. When one of those relays stops, it leaves its remaining events to any relay that has announced a cluster. A disconnected relay could not publish those events, so this method returns null even if the ID is known.
    */
   @Override
   public @Nullable String cluster() {
@@ -219,10 +216,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     }
     OrderedProducer current = producer;
     if (current != null && current.isBroken()) {
-      // A broken producer cancels all its messages, and the relay then reads their events again.
-      // Close the producer first, because closing waits until every message has been cancelled. To
-      // keep the order, no event may be read again while a later event still awaits its
-      // cancellation.
+      // A producer can break, for example after a failed send. A broken producer cancels all its messages, and the relay then reads their events from the outbox again. To keep the order, the relay must not read an event again while a later event still awaits its cancellation. So call closeProducer here, which waits until every message has been cancelled.
       closeProducer();
       if (current.owesOutcomes()) {
         throw abandonSession();
@@ -301,16 +295,14 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
 
   /**
    * Sends the queued messages that fit the {@link SendWindow}, which limits the bytes in flight.
-   * Call this method only after a poll of the outbox in which {@link #awaitReady} has returned
-   * true.
+   * The polling loop calls {@link #awaitReady} during each poll of the outbox. Call this method after a poll only if that call has returned true.
    */
   public void release() throws InterruptedException {
     OrderedProducer current = requireNonNull(producer);
     Map<String, Integer> partitions = new HashMap<>();
     hasRefused = false;
     int sent = 0;
-    // Stop as soon as a message is refused because its topic or partition is unavailable
-    // (hasRefused). Each further send could block until its own timeout.
+    // onOutcome sets hasRefused when a message fails because its topic or partition is unavailable. Stop sending as soon as that happens, because each further send could block until its own timeout.
     while (!queue.isEmpty() && !hasRefused && current.hasRoom()) {
       Message message = queue.remove();
       try {

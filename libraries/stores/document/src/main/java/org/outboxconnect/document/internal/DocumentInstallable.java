@@ -29,10 +29,9 @@ abstract class DocumentInstallable<D extends Definition> implements Installable 
   /**
    * Returns the change that creates the missing objects of this part; empty if nothing is missing.
    *
-   * <p>The part's names must not clash with the application's own collections. For a new part, this
-   * method checks that at once, so that an installation of several parts is refused before it has
-   * changed anything. For an upgrade, the check is postponed until the change runs. The reason is
-   * that {@code outboxctl doctor} calls this method too, and may lack the privileges for the check.
+   * <p>The application must not already use one of the part's collection names for its own data. If the part is not installed yet, this method checks the names at once. An installation of several parts is thus refused before it has changed anything.
+ *
+ * <p>If the part is installed and only needs an upgrade, the names are not checked until the change runs. The reason is that {@code outboxctl doctor} calls this method too, and may lack the privileges to check the names.
    */
   @Override
   public Optional<Change> installation() {

@@ -16,10 +16,9 @@ import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * Stores the state that the relays of an outbox share. It consists of the relays' leases, which
- * record who owns which buckets, and of an entry for each parked event. The leases are in the
- * document that also marks the outbox as installed, and the entries are the other documents of the
- * same collection.
+ * Stores the state that the relays of an outbox share. The state consists of the relays' leases and of an entry for each parked event. The leases record which relay owns which buckets.
+ *
+ * <p>One collection holds the whole state. All leases are in the document {@code marker}, which also marks the outbox as installed. Each other document of that collection is the entry of a parked event.
  */
 abstract class FirestoreState extends FirestoreCollections implements EventCollection {
 
@@ -95,9 +94,7 @@ abstract class FirestoreState extends FirestoreCollections implements EventColle
 
   /**
    * Commits the batch together with a change of the shared state, provided that the stored state
-   * still has the given {@code version}. If it has another version, this method commits nothing and
-   * returns false. It uses a precondition instead of a transaction, because a relay that froze
-   * during a transaction would keep the state's document locked.
+   * still has the given {@code version}. If the state has another version, this method commits nothing and returns false. The method uses a precondition instead of a transaction, because a relay whose process hung during a transaction would keep the state's document locked.
    */
   final boolean commitIfState(WriteBatch batch, long version, Map<String, Object> change) {
     DocumentSnapshot current = store.await(marker.get());
