@@ -7,14 +7,15 @@
 -- - start is the point at which the scan can start, such as an LSN, a position or a time, converted to a number.
 -- - basis is a value that changes whenever rows may have been added before start. A reader computes the current value, and
 --   ignores the bookmark if the stored value differs.
--- - noted_at is the time at which the bookmark was created or last renewed. Ten minutes later, the bookmark expires for the
---   relay, which then scans from the beginning again.
+-- - noted_at is the time at which the bookmark was created or last renewed. Ten minutes later, the relay treats the
+--   bookmark as expired, and scans from the beginning again.
 -- - server_started is the start time of the server that stored the bookmark. A reader ignores the bookmark if its own
 --   server has a different start time, for example because a dump was restored on another server.
 --
 -- The table is unlogged, so it writes no WAL, and a publication FOR ALL TABLES does not include it. A crash empties the
--- table, but a lost bookmark only makes the next scan slower. outbox_note_new_rule also stores a list of open transactions
--- here. That list may be lost too, because a crash also ends those transactions.
+-- table, but a lost bookmark only makes the next scan slower. The table also holds one kind of row that is not a bookmark.
+-- When the rule for storing safety copies changes, outbox_note_new_rule stores a list of the open transactions here. Losing
+-- that list in a crash is harmless too, because the crash also ends those transactions.
 CREATE UNLOGGED TABLE outbox_bookmarks (
   subject        text        NOT NULL,
   scope          text        NOT NULL,

@@ -1,12 +1,14 @@
--- Discards a slot's stored times if any of them lies in the future because the server's clock was set back. The times are
--- those of the slot's heartbeats and of its row in outbox_copying. If they were kept, they would look like progress of the
--- relay once the clock reached them. outbox_beat and outbox_set_copy_after call this function.
+-- Discards a slot's stored times if any of them lies in the future because the server's clock was set back. If those times
+-- were kept, they would look like progress of the relay once the clock reached them. The times are in the slot's heartbeats
+-- and in the slot's row of outbox_copying. That row decides when writers store safety copies. The callers are outbox_beat,
+-- which writes the connector's heartbeats, and outbox_set_copy_after.
 --
--- The function sets acknowledged_at, the time up to which Kafka has acknowledged every record, to -infinity. That has two
--- effects:
--- - Writers store a safety copy of every event.
--- - outbox_beat ignores the acknowledged times that the connector reports, because those times can still date from before
---   the clock was set back. It accepts them again once the slot has confirmed a new heartbeat.
+-- With each heartbeat, the connector reports the time up to which Kafka has acknowledged every record. outbox_beat stores
+-- that time in outbox_copying.acknowledged_at. When this function discards the times, it sets that column to -infinity.
+-- That has two effects:
+-- - Writers store a safety copy of every event, as they do whenever acknowledged_at is too old.
+-- - outbox_beat ignores the times that the connector reports, because those times can still date from before the clock was
+--   set back. outbox_beat accepts the reported times again once the slot has confirmed a new heartbeat.
 CREATE FUNCTION outbox_forget_future_times(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

@@ -2,9 +2,11 @@
 -- body. Roles that may not call this function read the number from its source text in pg_proc, so the SELECT line must keep
 -- its form, including the comment at its end.
 --
--- The uninstall command of release 0.6.0 and earlier leaves this function behind. On a later installation, migration V8
--- drops that leftover, but only if its source contains the SELECT line of version 8. The second comment in the body quotes
--- that line, so that V8 also recognizes the leftover of a later version.
+-- The second comment in the body makes it possible to install the inbox again after an incomplete uninstall:
+-- 1. The uninstall command of release 0.6.0 and earlier does not know this function, and leaves it behind.
+-- 2. A later installation runs migration V8, which creates this function. V8 therefore has to drop the leftover first.
+-- 3. V8 drops the leftover only if its source contains the SELECT line of version 8. In later versions, the SELECT line has
+--    a different number. The second comment quotes the line of version 8, so that V8 recognizes those versions too.
 CREATE FUNCTION inbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

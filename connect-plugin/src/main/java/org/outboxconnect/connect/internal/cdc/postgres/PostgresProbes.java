@@ -27,13 +27,11 @@ import org.slf4j.LoggerFactory;
  * Checks that the rows of each outbox still arrive through the slot. Heartbeats cannot show that,
  * because they are inserted into a different table.
  *
- * <p>The check runs in rounds. Each round begins by sampling the sequence of each outbox, which
- * shows how many rows were inserted. The round ends when a heartbeat that was written after those
- * samples has been read from the slot. An outbox is in doubt if its sequence has moved by more than
- * the number of rows that arrived, or if retained rows are waiting to be marked as published. The
- * relay inserts a probe into such an outbox. A probe is a test row that has to arrive through the
- * slot. No probe is needed if a later row of that outbox has arrived, because that row removes the
- * doubt. A probe that is still missing after the next round counts as lost.
+ * <p>The check runs in rounds. Each round begins by sampling the sequence of each outbox, which shows how many rows were inserted. The round ends when a heartbeat that was written after those samples has been read from the slot.
+ *
+ * <p>At the end of a round, two situations call for evidence that the slot still delivers an outbox's rows. In the first, the outbox's sequence has advanced by more than the number of rows that have arrived, so the slot may have skipped rows. In the second, housekeeping is waiting to mark the outbox's retained rows as published. Housekeeping marks those rows only after the relay has read a later row of the same outbox.
+ *
+ * <p>In both situations, any later row of the outbox that arrives through the slot is enough evidence. If no such row arrives, the relay inserts a test row, the <i>probe</i>, into the outbox. A probe that has not arrived by the end of the next round counts as lost. The relay then reports a possible gap, and writers store fallback rows until a probe arrives.
  *
  * <p>{@link #beginRound} and {@link #recordReads} may be called on other threads.
  */
@@ -214,8 +212,7 @@ final class PostgresProbes implements Probes {
     reads.probe = attempt.probe;
     if (attempt.refusal != null) {
       // The outbox cannot be probed, so assume that its rows have been read up to the LSN at which
-      // this round began. Without that assumption, housekeeping would never mark the outbox's
-      // retained rows as published.
+      // this round began. Otherwise, housekeeping would keep waiting for a later row, and would never mark the outbox's retained rows as published.
       reads.lsn = Math.max(reads.lsn, sampledAtLsn);
       if (!reads.refusalLogged) {
         LOG.warn(

@@ -98,9 +98,7 @@ public final class ProducerSettings {
   }
 
   /**
-   * Serializes a message's payload, and also writes its headers. The headers are written here
-   * because a tracing agent replaces {@code traceparent} with the relay's own span during the send.
-   * The serializer runs after that, so the agent cannot overwrite the event's own header.
+   * Serializes a message's payload, and also writes its headers. During a send, a tracing agent sets the header {@code traceparent} to the relay's own span. If the event's headers were already in the record, the agent would overwrite the writer's {@code traceparent}. The serializer runs after the agent, so the headers that it writes reach Kafka unchanged.
    */
   private static final class MessageSerializer implements Serializer<Message> {
 

@@ -29,10 +29,7 @@ final class Installation {
   private static final Log LOG = LogFactory.getLog(Installation.class);
 
   /**
-   * Checks that the outbox's append function exists. The query does not look for the table, because
-   * the writer calls only functions, and the functions can exist without the table. That happens
-   * with an adopted table, which is an application's own table that forwards its inserts to an
-   * outbox. The write functions of an adopted table remain after the table is dropped.
+   * Checks that the outbox's append function exists. The query does not look for the table, because the writer calls only functions, and the functions can exist without the table. Suppose that an application's own table has been adopted, so that it forwards its inserts to an outbox. If that table is dropped later, its write functions remain.
    */
   private static final String HAS_WRITE_FUNCTION =
       """
@@ -73,9 +70,7 @@ final class Installation {
   }
 
   private void noteUnreadable(DataAccessException cause) {
-    // An unreadable database normally causes only a warning here, because an application that runs
-    // no migrations may start before its database is available. It is an error if migrations would
-    // run in the schema that outbox.migrations.schema names.
+    // An unreadable database normally causes only a warning here, because an application that runs no migrations may start before its database is available. However, the start fails if migrations are enabled and outbox.migrations.schema is set. An outbox and an inbox may already exist elsewhere, and the migrations could create second ones in that schema.
     isReadable = false;
     if (preferredSchema != null && properties.getMigrations().isEnabled()) {
       throw new IllegalStateException(
@@ -102,8 +97,7 @@ final class Installation {
   /**
    * Works like {@link #locate}, but locates the outbox or the inbox only if the database has
    * exactly one installation of it. This method is for an R2DBC application, whose own connections
-   * may have a different search path from this class's JDBC connection. If there are several
-   * installations, this method chooses none. It does not fall back to the installation in the
+   * may have a different search path from this class's JDBC connection. If there are several installations, this method therefore cannot tell which one the application uses, and chooses none. It does not fall back to the installation in the
    * schema {@code outbox_connect}, because that installation may belong to another service.
    */
   void locateUnlessSeveral() {
@@ -116,11 +110,9 @@ final class Installation {
   }
 
   /**
-   * Whether the first installation is still incomplete. That is the case if the database has
-   * neither an outbox nor an inbox. It is also the case if the database has no inbox, but has an
-   * outbox of the latest schema version on the search path. A first installation commits the outbox
-   * before the inbox, so another instance of the application may be about to commit the inbox, or
-   * may have crashed between the two commits.
+   * Whether the outbox and the inbox still have to be installed for the first time. That is true if the database has neither of them.
+ *
+ * <p>A first installation can also be half finished, because it commits the outbox before the inbox. Another instance of the application may be between the two commits, or may have crashed between them. The result is therefore also true if the database has no inbox, but has an outbox of the latest schema version on the search path.
    */
   boolean isFirstUnfinished() {
     Placement outbox = Placement.read(jdbc, SchemaScripts.OUTBOX);
