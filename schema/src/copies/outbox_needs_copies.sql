@@ -2,14 +2,17 @@
 -- functions call it with the slots of all shards of their outbox. "copy_after" is how long Kafka may acknowledge nothing
 -- before copying starts, or NULL for the default.
 --
--- A slot needs copies if outbox_is_copying_due says so, with two exceptions:
--- - The slot's row in outbox_copying comes from another PostgreSQL cluster, for example through a restored dump.
--- - Debezium's own connector class, PostgresConnector, has taken over the slot from OutboxCdcSource. Unless that connector
---   calls outbox_beat from its heartbeat query, nothing would update outbox_copying, and writers would store copies
---   forever.
+-- The table outbox_copying has a row for each slot. With its heartbeats, our connector OutboxCdcSource records in that row
+-- the time up to which Kafka has acknowledged every record. outbox_is_copying_due tests whether that time is too old. If it
+-- is, the slot needs copies, with two exceptions:
 --
--- If the function lacks a privilege to check these exceptions, it returns true instead of raising the error. A needless
--- copy does no harm, whereas the error would fail the application's write.
+-- - The slot's row comes from another PostgreSQL cluster, for example through a restored dump.
+-- - Debezium's own connector class, PostgresConnector, has taken over the slot from OutboxCdcSource. PostgresConnector
+--   updates the row only if its heartbeat query calls outbox_beat. Without such a query, the time would stay too old, and
+--   writers would store copies forever.
+--
+-- If the function lacks a privilege to check these two exceptions, it returns true instead of raising the permission error.
+-- A needless copy does no harm, whereas the error would fail the application's write.
 CREATE FUNCTION outbox_needs_copies(slots text[], copy_after interval) RETURNS boolean
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET jit = off
@@ -38,13 +41,17 @@ $function$;
 COMMENT ON FUNCTION outbox_needs_copies(text[], interval) IS
   'Private: whether the relay of one of these slots is behind.';
 
--- Returns whether the times in a slot's row of outbox_copying call for safety copies. They do once the time from
--- outbox_copying_starts has been reached, or if the server's clock has been set back. They never do if healthy_age is NULL,
--- which means that no connector deletes copies.
+-- Returns whether the times in a slot's row of outbox_copying call for safety copies. "state" is that row. This is the
+-- first condition of outbox_needs_copies, and the write functions also evaluate it when they check the slot.
 --
--- This is the first condition of outbox_needs_copies, and the write functions also evaluate it when they check the slot.
--- The function looks one second ahead, because a writer caches the answer for that long. It has no SET clause, so that
--- PostgreSQL can inline it.
+-- The result is always false if the column healthy_age is NULL, which means that no connector deletes the copies of
+-- delivered events. Otherwise, the result is true in two cases:
+--
+-- - The time at which copying starts has been reached. outbox_copying_starts calculates that time. The comparison looks one
+--   second ahead, because a writer caches the answer for that long.
+-- - The server's clock has been set back. The stored times then do not show how far the relay has got.
+--
+-- The function has no SET clause, so that PostgreSQL can inline it.
 CREATE FUNCTION outbox_is_copying_due(state outbox_copying, copy_after interval) RETURNS boolean
 LANGUAGE sql VOLATILE
 AS $function$

@@ -24,12 +24,15 @@ $function$;
 COMMENT ON FUNCTION outbox_allow_dump(regclass) IS
   'Private: lets the roles that can dump the installation read a new table and its sequences.';
 
--- Returns the roles that back up the installation, for outbox_allow_dump and outbox_report_grants. A role counts if it has
--- been granted SELECT on the tables outbox and outbox_copies, and on the sequence outbox_separator. PUBLIC and the owner do
--- not count.
+-- Returns the roles that back up the installation. outbox_allow_dump and outbox_report_grants call it. A role counts if it
+-- has been granted SELECT on the tables outbox and outbox_copies, and on the sequence outbox_separator. PUBLIC and the
+-- owner do not count.
 --
--- Checking these three objects is enough. A role that can read the safety copies in outbox_copies already sees the payloads
--- of every outbox. The value of outbox_separator has no meaning, so only a dump has a reason to read that sequence.
+-- These three grants are enough to recognize such a role:
+--
+-- - The value of outbox_separator has no meaning, so only a dump has a reason to read that sequence.
+-- - The safety copies in outbox_copies contain the payloads of every outbox. A role that may read them can therefore safely
+--   be allowed to read a new outbox too.
 CREATE FUNCTION outbox_dump_roles() RETURNS SETOF regrole
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,11 +1,12 @@
--- Calls the function alter_one for each registered outbox, with the outbox table as its argument. Migrations use it to
--- change all outboxes, for example to generate their write functions again with outbox_regenerate.
+-- Calls the function alter_one for each registered outbox, with the outbox table as its argument. Migrations use
+-- outbox_alter_each to change all outboxes. For example, they pass outbox_regenerate as alter_one, to generate the write
+-- functions again.
 --
--- If an outbox is locked, the function retries for up to a minute. Each attempt covers all outboxes in one subtransaction,
--- so that a failed attempt releases the locks on all of them.
+-- If an outbox is locked, outbox_alter_each retries for up to a minute. Each attempt covers all outboxes in one
+-- subtransaction, so that a failed attempt releases the locks on all of them.
 --
--- The function skips an outbox if the current role lacks the privileges of its owner. Such an outbox is altered when
--- outbox_regenerate is next called for it.
+-- An outbox is skipped if the current role lacks the privileges of the outbox's owner. If alter_one is outbox_regenerate or
+-- one of its steps, a skipped outbox receives the change when outbox_regenerate is next called for that outbox.
 CREATE FUNCTION outbox_alter_each(alter_one regprocedure) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,15 +1,18 @@
--- Records the result of repairing a slot. The script recovery/repair_slot.sql calls it last, when the slot either can be
--- decoded or is gone. outbox_begin_retirement also calls it for a missing slot.
+-- Records the result of repairing a slot. The script recovery/repair_slot.sql calls this function as its last step. By
+-- then, the slot either can be decoded or is gone. outbox_begin_retirement also calls this function for a missing slot.
 --
 -- - If the slot is gone, the function records a possible gap. It does not restore the slot's safety copies, because
 --   admin/3_slot.sql does that later, in batches.
--- - If the slot exists, the function records that it can be decoded with "publication" and is not in repair. It also
---   records a possible gap if the slot has moved past WAL that the connector had not read.
+-- - If the slot exists, the function records that the slot can be decoded with "publication", and that its repair has
+--   ended. The function also records a possible gap if the slot has moved past WAL that the connector had not read.
 --
--- An outbox's marks are its entry in outbox_marks, which says which rows the slot has seen. The function deletes the marks
--- if the slot is gone, or if the outbox's relay is not OutboxCdcSource. Only that connector records how far it has read.
--- With another relay, nothing would show that the slot had been recreated by hand, so the marks cannot be trusted. Once the
--- marks are deleted, outbox_resend sends every unpublished row again.
+-- The table outbox_marks has an entry for each outbox, which says which rows the slot has seen. If an outbox has no entry,
+-- outbox_resend sends all its unpublished rows again. This function deletes the entries of the slot's outboxes in two
+-- cases:
+--
+-- - The slot is gone.
+-- - The outbox's relay is not OutboxCdcSource. Only that connector records how far it has read. With another relay, someone
+--   could have recreated the slot by hand without leaving a trace, so the entry cannot be trusted.
 CREATE FUNCTION outbox_end_repair(slot text, publication text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,9 +1,11 @@
 -- Returns the exact number of an outbox's missed rows. "outboxctl recover" calls it. It can be slow, because it reads every
 -- unpublished row.
 --
--- Missed rows are the unpublished rows that were written before the slot could see them, which means that their position is
--- at most the result of the function outbox_baseline. Fallback rows and held events do not count, because the relay sends
--- them from the tables.
+-- A missed row is an unpublished row that was written before the slot could see it. The function recognizes such a row by
+-- the column "position", which numbers the rows in the order of insertion. The function outbox_baseline returns the highest
+-- position that may be older than the slot. An unpublished row at or below that position counts as missed.
+--
+-- Fallback rows and held events do not count, because the relay reads them from tables instead of from the slot.
 CREATE FUNCTION outbox_missed_rows(outbox regclass)
 RETURNS bigint
 LANGUAGE plpgsql

@@ -2,9 +2,12 @@
 -- topic that a writer names for an event, instead of the topic that the aggregate type selects. Each element of "topics" is
 -- a topic name, in which .* stands for any characters. The outbox's owner or "outboxctl install" calls this function.
 --
--- The list is recorded under the relay name 'no relay'. It applies until a relay starts and declares its own list, from its
--- setting explicit.topics. That setting should therefore list the same topics. The function also allows binary payloads,
--- because an event with an explicit topic is stored with the header that marks a binary payload.
+-- Normally, a relay stores the list of accepted topics in the database when it starts, under its own name. The relay takes
+-- that list from its setting explicit.topics. This function stores "topics" in the same way, under the name 'no relay'.
+-- That list applies only until a relay has stored its own list, so explicit.topics should contain the same topics.
+--
+-- The function also allows binary payloads, because an event with an explicit topic is stored with the header that marks a
+-- binary payload.
 CREATE FUNCTION outbox_allow_topics(topics text[], outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

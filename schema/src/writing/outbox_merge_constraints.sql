@@ -1,23 +1,24 @@
 -- Makes writes cheaper by merging the eight standard check constraints of each outbox into one constraint,
 -- merged_event_rules. That constraint calls outbox_check_event, which tests the same rules faster. The installation calls
--- this function, and an outbox's owner can call it later.
+-- outbox_merge_constraints, and an outbox's owner can call it later.
 --
 -- Each of the eight constraints stays under its name as a placeholder, CHECK (true). outbox_check_event enforces a rule
 -- only while its placeholder exists. A user's script that drops or replaces one of these constraints by name therefore
 -- still switches that rule off.
 --
--- The new constraints are added as NOT VALID unless the table is empty, which avoids a scan of the table. The function
--- skips an outbox in these cases:
+-- Unless the table is empty, the placeholders and merged_event_rules are added as NOT VALID, so that PostgreSQL does not
+-- scan the table. The function skips an outbox in these cases:
 --
 -- - The user has changed or dropped one of the eight constraints.
 -- - The table is partitioned. On such a table, a NOT VALID constraint can deadlock a parallel pg_restore.
 -- - The caller lacks the privileges of the table's owner, or the constraints are already merged.
 --
--- The function takes two locks on each of the other outboxes:
+-- The function takes two locks on each outbox that it changes, and fails if a lock request times out:
 --
--- 1. SHARE UPDATE EXCLUSIVE blocks no writer, even while the request waits for an autovacuum of the table to be cancelled.
--- 2. ALTER TABLE then requests an exclusive lock. Writers do queue behind that request, so the outboxes share a lock
---    timeout of 200 ms, with at least 10 ms for each. The function fails if a request times out.
+-- 1. It first requests SHARE UPDATE EXCLUSIVE. This request may have to wait until an autovacuum of the table has been
+--    cancelled, but it blocks no writer.
+-- 2. ALTER TABLE then requests an exclusive lock. Writers queue behind this second request, so its timeout is short. The
+--    timeout is 200 ms divided by the number of outboxes to change, but at least 10 ms.
 CREATE FUNCTION outbox_merge_constraints() RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -90,8 +90,7 @@ public final class MongoOutbox {
   }
 
   /**
-   * Stores how long published events are kept. Within a minute, relays apply it to the events that
-   * they publish, unless {@code retentionDays} in their URL is longer. To change the stored value,
+   * Stores how long published events are kept. Within a minute, each relay begins to use this retention for the events that it publishes. If {@code retentionDays} in a relay's URL gives a longer retention, that relay uses the longer one. To change the stored value,
    * the caller needs the same privileges as a relay on the outbox's state collection, such as
    * {@code outbox_state}.
    *

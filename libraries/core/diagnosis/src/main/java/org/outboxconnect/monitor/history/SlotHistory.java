@@ -12,9 +12,7 @@ import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
- * The history of a slot. It records the slot's distances in the WAL over the last half hour, such
- * as the retained bytes and the lag (see {@link SlotPoint}). It also records how long each of the
- * slot's values has been unchanged. Here, the <em>consumer</em> is the client that reads the slot.
+ * The history of a slot. It records the slot's <em>distances</em> over the last half hour. A distance is the number of bytes between two LSNs, such as the size of the retained WAL or the lag (see {@link SlotPoint}). The history also records how long each of the slot's values, such as {@code restart_lsn}, has been unchanged. Here, the <em>consumer</em> is the client that reads the slot.
  * Not thread-safe: only the polling thread uses it.
  */
 public final class SlotHistory {
@@ -112,9 +110,7 @@ public final class SlotHistory {
   }
 
   /**
-   * How long the standby that uses this physical slot has seemed to lack a usable copy of an
-   * outbox's failover slot. A failover slot is a logical slot that PostgreSQL copies to standbys.
-   * The result is zero if the standby does not seem to lack the copy.
+   * How long a standby has seemed to lack a usable copy of an outbox's failover slot; zero if it does not seem to lack one. A failover slot is a logical slot that PostgreSQL copies to standbys. Call this method on the history of the standby's physical slot, not on that of the failover slot.
    */
   public Duration unsynced() {
     return marks.unsynced.value() == null ? Duration.ZERO : marks.unsynced.age(lastLook);

@@ -72,10 +72,7 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
   }
 
   /**
-   * Diagnoses events that the relay holds because it cannot write to their topic. This is reported
-   * as PUBLISH_ERRORS. The other problems in the outbox's status are reported as NEEDS_REPAIR, but
-   * that kind does not fit here. The monitor treats NEEDS_REPAIR as the cause of a failed or
-   * missing connector, and an unwritable topic explains neither.
+   * Diagnoses events that the relay holds because it cannot write to their topic. <p>The outbox's status names an unwritable topic as a problem. The monitor reports the status's other problems as findings of the kind {@code NEEDS_REPAIR}, and treats such a finding as the cause of a failed or missing connector. An unwritable topic does not make a connector fail or disappear, so this method uses the kind {@code PUBLISH_ERRORS} instead.
    */
   private Optional<Diagnosis> topic() {
     OutboxProblem problem =

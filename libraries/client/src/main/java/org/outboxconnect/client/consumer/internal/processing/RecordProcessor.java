@@ -31,9 +31,7 @@ final class RecordProcessor {
   private static final Logger LOG = System.getLogger(RecordProcessor.class.getName());
 
   /**
-   * The longest backoff for which the processing thread sleeps. For a longer backoff, the partition
-   * is paused instead. For a backoff up to this limit, pausing the partition and fetching its
-   * records again would delay the other partitions more than the sleep does.
+   * The longest backoff for which the processing thread sleeps. For a longer backoff, the record's partition is paused instead, and its records are fetched again afterwards. A sleep delays the other partitions, but up to this limit it delays them less than pausing and fetching again would.
    */
   private static final Duration MAX_SLEEP = Duration.ofMillis(10);
 
@@ -63,15 +61,13 @@ final class RecordProcessor {
   }
 
   /**
-   * When an attempt is counted. Counting it before the handler runs costs an extra transaction, but
-   * also counts an attempt that crashes the process.
+   * Says when an attempt to apply a record is counted. A record has a limited number of attempts, and the table {@code inbox_attempt} stores how many it has used. An attempt is counted either after the handler has failed, or before the handler runs. Counting beforehand costs an extra transaction, but the attempt then counts even if it crashes the process.
    */
   enum Counting {
     ON_FAILURE,
     BEFORE_ATTEMPT,
     /**
-     * Like {@link #BEFORE_ATTEMPT}, but also counts the last crash as an attempt. This value is
-     * used for a record that was the only record in flight when the previous process crashed.
+     * Like {@link #BEFORE_ATTEMPT}, but also counts the last crash as an attempt. This value is used for a record that was the only record in flight when the previous process crashed, because that record may have caused the crash.
      */
     INCLUDING_LAST_CRASH
   }

@@ -233,10 +233,7 @@ public final class RowRules {
 
   /**
    * Builds the message for an aggregate type that the setting {@code aggregate.types} does not
-   * list. The message names the type's topic, because that topic may not have been created yet. The
-   * message quotes the type only if both the type and its topic are short enough. Checking only the
-   * topic would not be enough: if the topic pattern has no placeholder for the type, a type of any
-   * length gives a valid topic.
+   * list. The message names the type's topic, because that topic may not have been created yet. <p>If the type or its topic is too long to quote, the message gives only the type's length. The type's length needs a check of its own, because the topic pattern may have no placeholder for the type. A type of any length then gives a valid topic.
    */
   private String unlisted(String type) {
     String topic = pattern.topicOf(type);

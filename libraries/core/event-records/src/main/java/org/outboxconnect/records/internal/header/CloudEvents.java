@@ -17,8 +17,7 @@ public final class CloudEvents {
   public static final String PREFIX = "ce_";
 
   /**
-   * The header for the attribute {@code source}. {@code OutboxCdcSource} also sets it to tell the
-   * SMT {@code OutboxGuard} that the CloudEvents headers count towards the record's size.
+   * The header for the attribute {@code source}. <p>The header also serves as a note to the SMT {@code OutboxGuard}, which checks a record's size before the CloudEvents headers are added. {@code OutboxCdcSource} sets this one header in advance, so that {@code OutboxGuard} knows that it has to count the CloudEvents headers too.
    */
   public static final String SOURCE = "ce_source";
 
