@@ -1,17 +1,18 @@
 -- Deletes up to "batch" forwarded rows of an adopted table that are older than the cutoff, and returns their number. An
 -- adopted table is an application's own table whose inserts a trigger forwards to an outbox (see outbox_adopt).
--- outbox_cleanup calls this function for such a table. The function raises an error if some inserts are not being
+-- outbox_cleanup calls this function for such a table. The function raises an error if a fault keeps inserts from being
 -- forwarded, because the rows may then be unpublished.
 --
--- An adoption with tracking = 'list' has an entry in outbox_adoption_rows for each forwarded row. It also has an entry,
--- with a NULL fingerprint, for each skipped insert. An insert is skipped if it does not meet the condition that selects the
--- rows to send (the argument "waiting" of outbox_adopt). The function also deletes two kinds of entries:
+-- An adoption can have a condition that selects the rows to send (the argument "waiting" of outbox_adopt). An insert that
+-- does not meet the condition is "skipped". An adoption with tracking = 'list' has an entry in outbox_adoption_rows for
+-- each forwarded row, and an entry with a NULL fingerprint for each skipped insert. A row trigger on the adopted table
+-- deletes an entry when its row is deleted. This function deletes two further kinds of entries:
 --
--- 1. The entries of skipped inserts. Deleting a forwarded row deletes its entry, so only the entries of skipped inserts
---    could remain. outbox_adoption_fault would then report a wrong condition, because it would seem that no recent insert
---    has met the condition.
--- 2. The entries whose rows are gone. A row trigger normally deletes an entry together with its row, but TRUNCATE and
---    dropping a partition do not fire that trigger.
+-- 1. The entries of skipped inserts. outbox_adoption_fault reports that the condition may be wrong if the newest entries
+--    all belong to skipped inserts. A cleanup deletes forwarded rows together with their entries, so it could leave only
+--    the entries of skipped inserts. If those entries stayed, they would cause a false report.
+-- 2. The entries whose rows were removed by TRUNCATE or by dropping a partition. Those commands do not fire the row
+--    trigger.
 CREATE FUNCTION outbox_cleanup_adopted(source regclass, cutoff timestamptz, batch integer) RETURNS integer
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,13 +1,17 @@
 -- Moves the rows that wait in outbox_adoption_held to outbox_adoption_queue, and returns the number of queued events.
--- outbox_queue_backlog and outbox_adoption_step call it while outbox_adopt runs. That procedure adopts an application's
--- table, which means that a trigger forwards the table's inserts to an outbox.
+-- outbox_queue_backlog and outbox_adoption_step call this function while the procedure outbox_adopt runs. That procedure
+-- adopts an application's table, which means that a trigger forwards the table's inserts to an outbox. Until an adoption
+-- has finished, its events wait in outbox_adoption_queue.
 --
--- The trigger stores a copy of a row in outbox_adoption_held in two cases:
+-- If the trigger cannot forward a row, it stores a JSON copy of the row in outbox_adoption_held. That happens in two cases:
 -- - An inserted row does not fit the mapping from the table's columns to the fields of an event, for example because a
---   column was renamed. If that row still exists, this function reads it from the adopted table instead of from the copy.
---   The table follows every later change of its columns, whereas the copy stays as it was stored.
--- - An update has changed the event of a row. The copy stays held until the argument send_updates of outbox_adopt says what
---   an update means. If that argument is true, the update is queued as a new event. If it is false, the copy is deleted.
+--   column was renamed. The copy keeps the columns that the table had at the time of the insert, even if they are changed
+--   later. This function therefore reads the row from the adopted table, and uses the copy only if the row has been
+--   deleted.
+-- - An update has changed a row in such a way that the row describes a different event. The operator decides whether
+--   updates are sent, with the argument send_updates of outbox_adopt. If send_updates is true, this function queues the
+--   updated row as a new event. If it is false, the function only deletes the copy. If the operator has not decided yet,
+--   the copy stays in outbox_adoption_held.
 CREATE FUNCTION outbox_queue_held(adoption outbox_adoptions) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,15 +1,20 @@
--- Moves the bookmarks of a slot's outboxes forward. A bookmark is the stored point at which a repeated scan can start (see
--- the table outbox_bookmarks). The connector OutboxCdcSource calls this function with each heartbeat, through
--- outbox_cdc_register.
+-- Moves the bookmarks of a slot's outboxes forward. The connector OutboxCdcSource calls this function with each heartbeat,
+-- through outbox_cdc_register.
+--
+-- Several searches run repeatedly, such as the search for an outbox's first held event. A search that started at the
+-- beginning of its index would have to step over the dead entries of delivered events each time. A "bookmark" stores the
+-- point at which the next search can start instead (see the table outbox_bookmarks).
 --
 -- 1. For each outbox, the function moves the bookmark of the search for fallback rows. Each shard has its own bookmark for
 --    that search.
 -- 2. It moves the outbox's other bookmarks, which belong to the searches for missed rows, held events and spilled events.
---    The connectors of all shards share these bookmarks, so only the connector that gets the advisory lock moves them.
+--    The connectors of all shards share these bookmarks. Each connector tries to take an advisory lock for the outbox, and
+--    skips this step if another connector holds that lock.
 -- 3. It moves the slot's bookmark "spilled places", at which outbox_first_spilled starts to search for the slot's first
 --    spilled event.
 --
--- The bookmarks for held and spilled events are moved only if the table outbox_held is large.
+-- The bookmarks for held and spilled events are moved only if the table outbox_held is large, because a small table is
+-- cheap to search from the beginning.
 CREATE FUNCTION outbox_advance_bookmarks(slot text) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -45,9 +50,11 @@ COMMENT ON FUNCTION outbox_advance_bookmarks(text) IS
 -- The time is stored as a number of seconds, and to_timestamp rounds that number when it is converted back. The function
 -- subtracts a margin of 1 ms, so that the rounded bookmark cannot be later than the event.
 --
--- If there is no valid bookmark, the function only stores a bookmark at -infinity, and leaves the scan to the next call.
--- Each event that is added to outbox_held invalidates the bookmark, so a scan would be wasted while events are still being
--- added.
+-- An event that is added to outbox_held can lie before the bookmark, so each added event makes the stored bookmark invalid
+-- (see outbox_held_basis). While events keep being added, a search for the oldest event would be wasted, because its result
+-- would be invalid again at once. So if the bookmark is missing or invalid, the function does not search. It only stores a
+-- bookmark at -infinity. If that bookmark is still valid at the next call, no event has been added in between, and that
+-- call searches.
 CREATE FUNCTION outbox_advance_held_bookmark(outbox regclass, of_subject text, states text[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off

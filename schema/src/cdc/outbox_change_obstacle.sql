@@ -6,11 +6,12 @@
 -- The function checks these conditions, in the order of that procedure:
 -- 1. The old and the new number of shards differ.
 -- 2. The slots and publications of the old and the new shards work.
--- 3. The outbox has no held events.
+-- 3. The outbox has no held events, because the new shards would not send them.
 -- 4. No open transaction has a snapshot that is older than the new publications. A REPEATABLE READ or SERIALIZABLE
---    transaction with such a snapshot cannot see these publications, so it would keep its events in the table as fallback
---    rows.
--- 5. The old slots have confirmed all the WAL before the start of the new slots.
+--    transaction with such a snapshot cannot see these publications. The write functions would conclude that the
+--    publications are missing, and would keep that transaction's events in the table as fallback rows.
+-- 5. The old slots have confirmed all the WAL before the start of the new slots. The new slots cannot deliver the events in
+--    that WAL.
 -- 6. No connector is reading an old or a new slot.
 CREATE FUNCTION outbox_change_obstacle(old_shards integer, new_shards integer, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox')
 RETURNS text

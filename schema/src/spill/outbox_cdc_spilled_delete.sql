@@ -1,17 +1,19 @@
--- Deletes a range of a slot's spilled changes from outbox_held. The connector OutboxCdcSource calls it after it has
--- delivered those changes, or has stored them again as parked or held events.
+-- Deletes a range of a slot's spilled changes from outbox_held. A change is an event or a heartbeat. The connector
+-- OutboxCdcSource calls this function after it has delivered those changes, or has stored them again as parked or held
+-- events.
 --
--- The column "place" numbers the spilled changes in the order of the slot, with negative values. The range begins above the
--- place "after" and ends at the place "upto". The function returns the end that it actually used, and the number of deleted
--- events, not counting heartbeats.
+-- The column "place" numbers the spilled changes in the order of the slot, with negative values. The range consists of the
+-- places that are greater than the argument "after", and at most the argument "upto". The function returns the end of the
+-- range that it actually deleted, and the number of deleted events, not counting heartbeats. It takes three steps:
 --
 -- 1. It lowers "upto" if the range would split a group of changes that have the same transaction and LSN. The connector's
---    offset identifies such a change by its number within the group, so deleting only a part of the group would change
---    those numbers.
+--    offset identifies such a change by its number within the group. Suppose that the group consists of A, B and C. If only
+--    A were deleted, B would become the first change of the group, and an offset that meant B would then mean C.
 -- 2. It deletes the changes.
--- 3. It marks the outbox rows of the delivered RETAINED events as published, if those rows are older than the slot (their
---    position is at most outbox_marks.baseline). The housekeeping function outbox_mark_published never marks rows from
---    before a new slot. Without this step, those rows would be reported as missed.
+-- 3. It marks the outbox rows of the delivered RETAINED events as published, if those rows may be older than the current
+--    slot (their position is at most outbox_marks.baseline). Normally the housekeeping function outbox_mark_published marks
+--    delivered rows. It never marks these rows, because the current slot may not have seen them. Without this step, they
+--    would be reported as missed, although they have been delivered.
 CREATE FUNCTION outbox_cdc_spilled_delete(slot text, after bigint, INOUT upto bigint, OUT events bigint)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off

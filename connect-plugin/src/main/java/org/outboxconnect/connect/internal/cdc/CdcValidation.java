@@ -101,8 +101,9 @@ public final class CdcValidation {
   }
 
   /**
-   * Returns the settings with {@code on.violation=fail} instead of {@code park} if the outbox
-   * schema is too old to store a parked event. The setting is replaced instead of rejected, because
+   * Returns the settings that the task can use with the installed outbox schema. Normally these are the given settings.
+ *
+ * <p>The setting {@code on.violation=park} needs a schema that can store a parked event. If the schema is too old for that, this method changes the value to {@code fail}, so an event that cannot be sent fails the task. The value is replaced instead of rejected, because
    * whoever deploys the connector may not know the schema's version. Once the schema has been
    * migrated, {@link RecoveryWatch} restarts the task, and the new task uses {@code park}.
    */
@@ -147,7 +148,7 @@ public final class CdcValidation {
 
   /**
    * Reports the keys that look like misspellings of known ones. Other unknown keys are accepted,
-   * because Debezium and the driver read keys that they do not declare.
+   * because Debezium and the JDBC driver also read keys that are not in their lists of settings.
    */
   private static void reportMisspeltKeys(CdcConfig config, Map<String, ConfigValue> values) {
     Set<String> known = new HashSet<>(CdcConfig.definition().names());

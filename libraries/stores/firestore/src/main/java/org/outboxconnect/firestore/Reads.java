@@ -33,7 +33,7 @@ final class Reads {
     long now = System.nanoTime();
     if (now - installedUntilNanos >= 0) {
       // The marker document shows that the outbox or inbox is installed. It is read outside the
-      // transaction, because a read inside the transaction would lock it.
+      // transaction, because a read inside the transaction would lock that document.
       if (!Calls.await(marker.get()).exists()) {
         throw new IllegalStateException(
             "Cannot write to %s: it is not installed. [Hint: check the name, or run outboxctl install, with --inbox for an inbox]"

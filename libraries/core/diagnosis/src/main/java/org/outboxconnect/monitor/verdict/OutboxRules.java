@@ -23,7 +23,7 @@ import org.outboxconnect.schema.internal.OutboxProblem;
 /**
  * Diagnoses one outbox.
  *
- * @param outbox what the poll found
+ * @param outbox what the monitor's poll found about the outbox
  * @param estimate the age of its oldest undelivered event, as {@code Unpublished.oldest} computes
  *     it; null if unknown
  * @param slots the slots that relay it
@@ -142,9 +142,9 @@ public record OutboxRules(
   }
 
   /**
-   * Returns the longest time for which a slot of this outbox has had no connector. That time serves
-   * as an estimate of the delay, so the result is empty if the relay reports its real progress
-   * through heartbeats. Normally only the slots that have unconfirmed WAL are considered. In the
+   * Returns the longest time for which a slot of this outbox has had no connector. That time serves as an estimate of the delay. If the relay reports its real progress through heartbeats, no estimate is needed, and the result is empty.
+ *
+ * <p>Normally only the slots that have unconfirmed WAL are considered. In the
    * one-table setup, every slot without a connector is considered, because a single waiting event
    * can be too small to show as lag.
    */

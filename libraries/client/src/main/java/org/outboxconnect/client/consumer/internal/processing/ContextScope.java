@@ -38,7 +38,7 @@ record ContextScope(@Nullable AutoCloseable context) implements AutoCloseable {
   }
 
   /**
-   * Removes the context. A failure stops the consumer, because a context that remains would send
+   * Removes the context. If the removal fails, the consumer stops, because a context that remains would send
    * the next transaction to the wrong tenant.
    */
   @Override

@@ -3,12 +3,11 @@ package org.outboxconnect.client.consumer.internal.pruning;
 import java.util.OptionalLong;
 
 /**
- * A consumer group's offsets in a partition whose log runs from {@code start} to {@code end}. They
- * are used to decide whether old inbox rows can be pruned safely.
+ * A consumer group's offsets in a partition whose log runs from {@code start} to {@code end}. They are used to decide whether old inbox rows can be pruned safely. Pruning is unsafe if the group could read a record again whose inbox row has been pruned, because the consumer would then apply that record twice.
  *
- * @param firstYoung the offset of the first <em>young</em> record. A record is young if it was
- *     appended to the log after the inbox rows that are to be pruned were written, so none of those
- *     rows belongs to it
+ * <p>The rows that are to be pruned were all written before a certain time. A record is <em>young</em> if it was appended to the log after that time. None of those rows can belong to a young record, so the group can safely read young records.
+ *
+ * @param firstYoung the offset of the first young record; empty if there is none
  */
 record PartitionOffsets(
     int partition, long start, long end, OptionalLong committed, OptionalLong firstYoung) {
@@ -28,8 +27,7 @@ record PartitionOffsets(
   }
 
   /**
-   * Whether the group would read a record before {@code firstYoung}. Records are appended in the
-   * order of their offsets, so all records after a young record are young too.
+   * Whether the group would read a record that is not young. Records are appended in the order of their offsets, so exactly the records before {@code firstYoung} are not young.
    */
   boolean isBehind(OffsetReset reset) {
     long position = position(reset);

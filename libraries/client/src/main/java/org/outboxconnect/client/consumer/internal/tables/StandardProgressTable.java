@@ -31,11 +31,9 @@ record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTabl
   private record Row(TopicPartition partition, Range unfinished, UUID run) {}
 
   /**
-   * Marks the batch as in flight, and returns the previous state. There is one exception. If the
-   * batch overlaps an earlier batch that a crash has interrupted, the consumer processes the
-   * records individually, and the table {@code inbox_attempt} tracks which record is in flight.
-   * This method then leaves the rows of the interrupted partitions unchanged, and stores an empty
-   * range for the other partitions.
+   * Marks the batch as in flight, and returns the previous state.
+   *
+   * <p>There is one exception. A partition counts as <i>interrupted</i> if the batch contains records of that partition that a crashed process has left in flight. If any partition is interrupted, the consumer processes the batch one record at a time, and the table {@code inbox_attempt} tracks which record is in flight. This method then marks no records. It leaves the rows of the interrupted partitions unchanged, and stores an empty range for the other partitions.
    */
   @Override
   public List<Progress> begin(Map<TopicPartition, Range> ranges, List<Received> records)
@@ -120,9 +118,7 @@ record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTabl
               + " THEN "
               + ends.get(partition)
               + " ELSE %1$s END";
-      // If the UPDATE reports no row, check whether a matching row exists. Some drivers do not
-      // count a row that already had the new values. If no row matches, the database has lost
-      // committed transactions, for example in a restore.
+      // The partition's row is known to have reached the checkpoint offset earlier. If no row matches the WHERE clause, the database has therefore lost committed transactions, for example in a restore. An update count of 0 does not prove that, because some drivers do not count a row that already had the new values. So a SELECT checks whether a matching row exists.
       if (sql.update(
                   "UPDATE %s SET %s, %s%s"
                       .formatted(

@@ -73,9 +73,7 @@ record SqlPendingEvents(SqlAdmin admin, Table outbox) implements PendingEvents {
   }
 
   /**
-   * Applies a change to each pending event, and returns the sum of the results. Parked events are
-   * changed last, because changing a parked event lets the relay send the events that wait behind
-   * it, and those events must have been changed by then.
+   * Applies a change to each pending event, and returns the sum of the results. Changing a parked event also ends its parking, so the relay can then send the events that wait behind it. Those waiting events must not be sent before they have been changed too. The parked events are therefore changed last.
    */
   private long sum(boolean withContent, ToLongFunction<Pending> change) {
     AtomicLong changed = new AtomicLong();
