@@ -15,9 +15,10 @@
 -- The step "start" commits synchronously, which also flushes all earlier commits to disk. This is needed because "queue"
 -- may read the previous relay's replication slot, and a slot shows only flushed commits.
 --
--- The steps "drain" and "finish" can mark the forwarded rows, by setting the table's own column for published rows. Marking
--- waits for row locks, and so can deadlock with a writer. These steps therefore use a short lock_timeout. They give up
--- (yield) before PostgreSQL could choose the writer's transaction as the victim of the deadlock and abort it.
+-- The adopted table may have a column that records whether a row is published. The steps "drain" and "finish" can "mark"
+-- each forwarded row by setting that column. Marking waits for row locks, and so can deadlock with a writer. PostgreSQL
+-- might resolve the deadlock by aborting the writer's transaction. These steps therefore use a short lock_timeout, so that
+-- they give up first.
 CREATE FUNCTION outbox_adoption_step(INOUT adoption outbox_adoptions, INOUT step text, max_pause interval, deadline timestamptz)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

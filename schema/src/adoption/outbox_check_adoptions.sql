@@ -1,18 +1,18 @@
 -- Reports the problems of each adopted table, which is an application's own table whose inserts a trigger forwards to an
--- outbox. "outboxctl doctor" calls this function. It skips a table for which the view outbox_status already reports a
--- problem of the adoption.
+-- outbox. "outboxctl doctor" calls this function. The function skips a table if the view outbox_status already reports a
+-- problem with that table's adoption.
 --
 -- The result column "rule" names the kind of problem:
--- - replaced: an adopted table was dropped, and a table that has its columns is not adopted.
+-- - replaced: an adopted table was dropped, and another table has the same columns but is not adopted.
 -- - unchecked: the caller may not read all rows of the table, so the rows were not examined.
--- - renamed: the table was renamed after outbox_adopt last ran.
+-- - renamed: the table was renamed after outbox_adopt last ran, so a table that replaces it would not be noticed.
 -- - old-trigger: the table's trigger is from before schema version V13.
--- - marker: setting the table's own column for published rows can fail.
+-- - marker: the table has a column that records whether a row is published, and setting that column can fail.
 -- - unsent: some rows should have been forwarded, but were not.
 --
 -- The result also includes the findings of outbox_adoption_findings, which applies the rules that outbox_adopt checks.
--- Findings about the order of rows are left out. That order matters only for the backlog, which consists of the rows that
--- were still unsent when outbox_adopt ran, and the backlog has been sent.
+-- Findings about the order of rows are left out. That order matters only for the "backlog", the rows that were still unsent
+-- when outbox_adopt ran. Those rows have been sent since.
 CREATE FUNCTION outbox_check_adoptions() RETURNS TABLE(source_table regclass, rule text, problem text, hint text)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

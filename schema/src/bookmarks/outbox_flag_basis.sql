@@ -1,16 +1,21 @@
--- Returns the basis of a shard's bookmark in outbox_fallback. A row of that table, called a flag, marks a fallback row and
--- holds an LSN. The bookmark is the LSN at which the search for flags starts. The basis is a value that changes whenever
--- flags may have been added before the bookmark, and such a change invalidates the bookmark. outbox_first_flag,
--- outbox_advance_flag_bookmark and outbox_waiting_basis call this function. It returns NULL on a standby, which cannot read
--- the unlogged table outbox_bookmarks.
+-- Returns a value, the "basis", that shows whether a shard's search for fallback rows can still start at its stored LSN.
+-- outbox_first_flag, outbox_advance_flag_bookmark and outbox_waiting_basis call this function. It returns NULL on a
+-- standby, which cannot read the unlogged table outbox_bookmarks.
 --
--- A flag gets an old LSN only when an event is restored from a safety copy, or when outbox_cdc_register renumbers the flags
--- from another server. In the same transaction, both call outbox_void_flag_bookmarks, which stores a new random value for a
--- shard. The basis is the concatenation of these values.
+-- Each fallback row is marked by a "flag", which is a row of outbox_fallback that holds an LSN. The search for a shard's
+-- flags starts at a stored LSN, the shard's "bookmark". The search would miss a flag that is later added below the
+-- bookmark. The bookmark is therefore stored together with the basis, and is ignored once the basis has changed.
 --
--- The value of another shard is left out only if that shard belongs to the same division of the outbox, which means that it
--- has the same shard count. Two such shards have no aggregates in common, so the other shard's flags cannot belong to this
--- shard.
+-- The basis changes as follows:
+-- 1. A transaction writes a flag with an old LSN. That happens only when an event is restored from a safety copy, or when
+--    outbox_cdc_register renumbers the flags that come from another server.
+-- 2. The same transaction calls outbox_void_flag_bookmarks, which stores a new random value for the affected shard.
+-- 3. This function concatenates the random values of the outbox's shards, so its result changes.
+--
+-- The function leaves out the values of the other shards that have the same shard count as the given shard. For example,
+-- shard 0 of 2 and shard 1 of 2 have no aggregates in common, so a flag of one cannot belong to the other. In contrast,
+-- shard 0 of 2 can have aggregates in common with a shard from a time when the outbox had 3 shards, so that shard's value
+-- is included.
 CREATE FUNCTION outbox_flag_basis(outbox regclass, shards integer, shard integer) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off

@@ -80,8 +80,8 @@ COMMENT ON COLUMN outbox_copying.copied_lsn IS
   'outboxctl spill has copied every transaction that committed before this LSN.';
 
 -- Holds the delay that an operator has set for an outbox with outbox_set_copy_after. Writers begin to store safety copies
--- when Kafka has acknowledged nothing for that long. If copy_after is NULL, that never happens. An outbox that uses the
--- default delay has no row.
+-- when Kafka has acknowledged nothing for that long. If copy_after is NULL, the outbox's writers store no copies at all.
+-- An outbox that uses the default delay has no row.
 --
 -- The delay has its own table instead of a new column in outbox_registry, because the function outbox_entry returns a row
 -- of outbox_registry. On PostgreSQL 18, a database session that has called that function would fail once the row type

@@ -1,11 +1,14 @@
--- Keeps a fallback row that an operator has discarded, or the original of a corrected fallback row, from being published.
--- outbox_resolve_held and outbox_resume_repaired call it. It finds these events in outbox_held_discards, and deletes the
--- two things that could make the relay send them again:
+-- Keeps the relay from publishing a fallback row after an operator has discarded or corrected the row's event. After a
+-- correction, only the corrected version may be published. outbox_resolve_held and outbox_resume_repaired call this
+-- function.
 --
--- 1. The row's flag, which is the entry in outbox_fallback that tells the relay to publish the row.
--- 2. The "copy", which here means a duplicate of the event that came through the slot, and not a safety copy. After a
---    restart, the relay may have queued that duplicate behind the fallback row in outbox_held. The duplicate is kept if an
---    operator has corrected the duplicate itself.
+-- The table outbox_held_discards lists the discarded and corrected events. For each one that was a fallback row, the
+-- function deletes the two things that could make the relay send the original:
+--
+-- 1. The row's "flag", which is the entry in outbox_fallback that tells the relay to publish the row.
+-- 2. A duplicate of the event in outbox_held. The slot can also deliver the insert of a fallback row. After a restart, the
+--    relay may have read that insert, and queued it behind the fallback row. The duplicate is kept if an operator has
+--    corrected the duplicate itself. The comments below call the duplicate a "copy", but it is not a safety copy.
 --
 -- The caller has locked the slot's row in outbox_held_slots, so that no relay stores another duplicate meanwhile.
 CREATE FUNCTION outbox_delete_repeats(outbox regclass) RETURNS void

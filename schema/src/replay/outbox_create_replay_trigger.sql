@@ -2,8 +2,9 @@
 -- back to NULL, that trigger causes the row to be replayed, which means published again. This function runs whenever
 -- outbox_regenerate generates the outbox's write functions.
 --
--- The trigger is an AFTER trigger with a WHEN condition, so that marking a row as published neither locks the row again nor
--- calls a function.
+-- The usual UPDATE of published_at marks a row as published, and the trigger must not slow that UPDATE down. The WHEN
+-- condition keeps such an UPDATE from calling the trigger's function. The trigger runs AFTER the update, because a BEFORE
+-- trigger would make PostgreSQL lock the row an extra time.
 --
 -- The function takes two locks on the table:
 -- 1. It first requests a SHARE UPDATE EXCLUSIVE lock. That request makes PostgreSQL cancel an autovacuum of the table, and

@@ -1,11 +1,14 @@
--- Returns the text of an SQL condition on a variable or column named "topic". The condition is true if the outbox accepts
--- that topic as an explicit topic, which is a topic that a writer names for an event. The condition becomes part of the
--- generated write functions. Other functions use it to list or check the accepted topics.
+-- Returns the text of an SQL condition that is true if the outbox accepts a topic as an explicit topic. An explicit topic
+-- is a topic that a writer names for an event. The condition tests a variable or column named "topic". It becomes part of
+-- the generated write functions, and other functions use it to list or check the accepted topics.
 --
--- Each relay declares the topics that it publishes, and outbox_relay_topics stores these declarations. A topic is accepted
--- only if every current relay has declared it. A relay is current if the registry names its kind, or says 'switching',
--- which means that both kinds have registered. A CDC relay must also read the slot of one of the outbox's shards. All
--- polling relays count as one relay, whose lists are combined.
+-- Each relay lists the explicit topics that it publishes in its setting explicit.topics. That list is called the relay's
+-- "declaration", and is stored in outbox_relay_topics. A topic is accepted only if it is in the declaration of every
+-- current relay. The registry decides which relays are current:
+-- - A CDC relay is current if the registry says 'cdc' or 'switching', and the relay reads the slot of one of the outbox's
+--   shards. 'switching' means that both kinds of relay have registered.
+-- - The polling relays are current if the registry says 'polling' or 'switching'. They count as one relay, which has
+--   declared the topics of all their lists.
 --
 -- After a change of the relay or of the shards, no current relay has a declaration until a new relay has started. In that
 -- period, the most recent declaration stays in force, so that writes continue. If there is no declaration at all, the

@@ -1,24 +1,27 @@
 -- Returns the statements with which <table>_write and <table>_emit check the outbox's slots before they write.
 -- outbox_generate_writers calls this function, and "parts" has the values for the {{placeholders}}.
 --
--- Unless every slot works, no relay would find the events in the WAL. The statements then write the events as fallback
+-- If a slot does not work, no relay would find the events in the WAL. The statements then write the events as fallback
 -- rows, and return. If every slot works, the statements decide whether to store safety copies.
 --
 -- The block under IF false never runs. It only keeps the names of the slots and publications in the write function's
 -- source, where outboxctl finds them if the registry has been truncated.
 --
--- A database session caches a successful check in a PostgreSQL setting. See
--- docs/development/rationale.md#why-is-the-check-of-the-slot-remembered-for-a-second.
+-- The check is a large part of a small transaction, so a database session caches a successful check in a PostgreSQL
+-- setting. See docs/development/rationale.md#why-is-the-check-of-the-slot-remembered-for-a-second.
 --
--- - The cached value, "moment", consists of the current second and the leading bytes of the current LSN. It therefore
---   expires when the second or the WAL segment ends. lsn_bytes is the number of leading bytes, and is chosen so that they
---   change at least once per segment.
--- - Amazon Aurora has no current LSN unless logical replication is on. So the LSN is read only if the statistics of every
---   slot show a decoded transaction (slots_are_read), which proves that logical replication is on.
--- - On PostgreSQL 14, reading a slot's statistics means reading a file, so functions that are generated there cache
---   nothing.
--- - A pooled connection finds its cache expired at nearly every write, so the check itself has to be cheap. It therefore
---   evaluates all conditions in one query.
+-- - The session stores the "moment" of the check, which consists of the current second and the leading bytes of the current
+--   LSN. Later writes skip the check for as long as they compute the same moment.
+-- - lsn_bytes is the number of leading bytes, and is chosen so that they change at least once per WAL segment. The cached
+--   check therefore expires when the second or the segment ends. The segment matters because PostgreSQL's limits on WAL
+--   invalidate a slot by whole segments.
+-- - Amazon Aurora has no current LSN unless logical replication is on. The statements therefore first read the statistics
+--   of the slots (slots_are_read). They read the LSN only if every slot has decoded a transaction, which proves that
+--   logical replication is on.
+-- - On PostgreSQL 14, reading the statistics of a slot means reading a file. Write functions that are generated on that
+--   version therefore cache nothing.
+-- - A pooled connection rarely writes twice in a second, so it has to repeat the check at nearly every write. To keep the
+--   check cheap, one query evaluates all of its conditions.
 CREATE FUNCTION outbox_template_slot_check(outbox regclass, parts jsonb) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -76,11 +76,7 @@ final class Deployment {
   }
 
   /**
-   * Selects the connectors that count as this outbox's existing relay. A connector is unconfirmed
-   * if its settings fit this outbox but could also refer to another database; see {@link Readers}.
-   * An unconfirmed connector counts only if the database shows an active reader: an active slot of
-   * this outbox, or a connected polling relay. {@code install} never changes an unconfirmed
-   * connector.
+   * Selects the connectors that count as this outbox's existing relay. <p>A connector is <i>unconfirmed</i> if its settings fit this outbox but could also refer to another database; see {@link Readers}. An unconfirmed connector counts as the existing relay only if the database shows that a relay is at work: a slot of this outbox is active, or a polling relay is connected. Even then, {@code install} never changes that connector.
    */
   private void selectExisting() throws SQLException {
     boolean isPolling = target.relay() == Relay.POLLING;
@@ -273,9 +269,7 @@ final class Deployment {
     } else {
       // Move the connector from Debezium's PostgresConnector to OutboxCdcSource. Remove the table
       // filters, Debezium's guardrail.* settings and the heartbeat query, because OutboxCdcSource
-      // does not need them. It would ignore these settings, with one exception: it rejects a table
-      // filter that excludes an outbox. A filter that was kept could exclude an outbox that is
-      // added later.
+      // does not need them. Most of these settings would only be ignored, but a table filter could do harm. The filter could exclude an outbox that is added later, and OutboxCdcSource would then reject the configuration.
       result
           .config()
           .keySet()

@@ -14,10 +14,9 @@ import org.outboxconnect.client.consumer.internal.Stopped;
 
 /**
  * Redrives the dead letters for which an operator has requested a retry. If a schedule is
- * configured, it also redrives all dead letters on that schedule. The redrive runs on the {@link
- * Worker}'s thread between batches. When keys are processed in parallel, it runs in the thread pool
- * of {@link Lanes} instead, at a time when no record can become a dead letter. Only {@link #isDue}
- * is thread-safe.
+ * configured, it also redrives all dead letters on that schedule. <p>The redrive normally runs on the {@link Worker}'s thread between batches. When keys are processed in parallel, the redrive runs in the thread pool of {@link Lanes} instead. That class never runs a redrive at the same time as a task that could create a dead letter.
+ *
+ * <p>Only {@link #isDue} is thread-safe.
  */
 final class RequestedRetries {
 
