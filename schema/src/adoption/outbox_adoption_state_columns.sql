@@ -1,23 +1,24 @@
 -- Guesses which columns of an application's table may decide whether a row is "waiting", which means that the row still has
 -- to be sent. If there are such columns, outbox_adopt asks the operator for the condition that selects the waiting rows.
 --
--- The "marker" is the column in which the table records that a row is published, and a row is "unmarked" if that column is
--- not set. The function considers only the "other" columns, which are those that do not supply a field of the event. A
--- column is a candidate in these cases:
--- 1. Its name suggests a state, as "status" or "cancelled" does.
--- 2. The table's own rules single it out: a check constraint relates it to the marker or lists its allowed values, or a
---    partial index selects rows by it.
--- 3. A sample of the rows reveals it, if reads_rows is true. The sample can reveal a timestamp that is set in some unmarked
---    rows but is NULL in other rows. It can also reveal a short value that changes with the marker, which means that all
---    marked rows have one value and no unmarked row has that value.
--- 4. It is a boolean or an enum, and is not sent as a header.
+-- The "marker" is the column in which the table records that a row is published. A row is "marked" if that column is set,
+-- and "unmarked" if it is not.
 --
--- The relay that published the table before the adoption may note its attempts in columns, such as the last error or a
--- lock. These columns are ignored, because they do not say whether a row is waiting. The exception is a count of attempts,
--- because that relay may give up on a row at some count. Such a column is a candidate if a sampled unmarked row has three
--- or more attempts.
+-- The function considers only the columns that do not supply a field of the event. It returns such a column in these cases:
+-- 1. The column's name suggests a state, as "status" or "cancelled" does.
+-- 2. A check constraint relates the column to the marker or lists the column's allowed values, or a partial index selects
+--    rows by the column.
+-- 3. reads_rows is true, and a sample of the rows shows one of two patterns. In the first pattern, the column is a
+--    timestamp that is set in some unmarked rows, but is NULL in other rows. In the second, all marked rows have the same
+--    short value in the column, and no unmarked row has that value.
+-- 4. The column is a boolean or an enum, and is not sent as a header.
 --
--- In the result, "description" is the column's name, with its sampled values if there are few. "example" is a sample
+-- Before the adoption, another relay has published the table. That relay may use columns to keep track of its attempts, for
+-- example for the last error or a lock. The function ignores these columns, because they do not say whether a row is
+-- waiting. The exception is a count of attempts, because that relay may give up on a row at some count. The function
+-- returns such a count column if a sampled unmarked row has three or more attempts.
+--
+-- In the result, "description" is the column's name, with its sampled values if there are few. "example" is an example of a
 -- condition on the column, for the hint to the operator. is_likely is false if only case 4 applies.
 CREATE FUNCTION outbox_adoption_state_columns(adoption outbox_adoptions, reads_rows boolean) RETURNS TABLE (description text, example text, is_likely boolean)
 LANGUAGE plpgsql STABLE

@@ -8,10 +8,12 @@
 -- 2. With the triggers of an unfinished adoption (state "queueing"), which write the event to a queue.
 -- 3. With the triggers of a finished adoption (state "done"), which write the event to the outbox.
 --
--- The next candidate is also tried if the row's event is invalid. Any other failure with the triggers may be caused by
--- marking, which is setting the table's own column for published rows. If the adoption marks rows, the function turns
--- marking off in the adoption that it returns, and retries. If the insert fails even without marking, the function refuses
--- the adoption with an error.
+-- An adoption can also "mark" each forwarded row, which means that it sets the table's own column for published rows. If
+-- step 2 or 3 fails, the function does one of the following:
+-- - If the outbox has rejected the row's event as invalid, the function tries the next candidate.
+-- - Otherwise, if the adoption marks rows, the marking may have caused the failure. The function turns marking off and
+--   repeats the step. Marking stays off in the adoption that the function returns.
+-- - Otherwise, the insert has failed without marking, and the function refuses the adoption with an error.
 --
 -- At the end, the function raises and catches the private SQLSTATE OB001. That rolls back the function's subtransaction,
 -- and so releases its locks.
@@ -61,19 +63,22 @@ COMMENT ON FUNCTION outbox_adoption_trial(outbox_adoptions, boolean, interval, t
   'Private: inserts, forwards and marks one row, and rolls back. If marking fails, the adoption does not mark.';
 
 -- Returns the candidates for the trial row of outbox_adoption_trial. Each candidate is an array of SQL statements that
--- insert one row. The candidates come in this order:
+-- insert one row. A row of the table is "waiting" if it has not been sent yet. The candidates come in this order:
 --
--- 1. The last of the waiting rows, which are the rows that have not been sent yet. The statements delete the row and insert
---    it again. An existing row is the first choice, because it is known to satisfy the table's constraints.
+-- 1. The last of the waiting rows. The statements delete the row and insert it again. An existing row is the first choice,
+--    because it is known to satisfy the table's constraints.
 -- 2. An invented row. Its INSERT gives explicit values to serial and identity columns, so that the trial takes no value
 --    from a sequence.
--- 3. A row from the end of the table that is not waiting, which is also deleted and inserted again. This candidate is
+-- 3. A row that is not waiting, taken from the end of the table. It is also deleted and inserted again. This candidate is
 --    returned only if with_history is true.
 --
--- The trial must not change the order of the waiting rows. That order depends on the system column cmin, which numbers the
--- commands of a transaction. Even a delete that is rolled back overwrites the row's cmin. The function therefore takes the
--- last waiting row, and runs empty DELETE statements until the current transaction's command counter is above that row's
--- cmin. The trial's delete then runs as a later command and leaves a higher cmin, so the row stays last.
+-- The trial must not change the order in which the waiting rows will be sent. Rows that one transaction has written are
+-- ordered by the system column cmin, which is the number of the command that wrote the row. But a DELETE overwrites the
+-- row's cmin with its own command number, even if the DELETE is rolled back. Two precautions preserve the order:
+--
+-- - The function chooses the last waiting row. That row stays last as long as its cmin does not decrease.
+-- - The function runs DELETE statements that match no rows, until the current transaction's command number is above that
+--   row's cmin. The trial's DELETE runs afterwards, and so leaves a higher cmin in the row.
 CREATE FUNCTION outbox_adoption_trial_rows(adoption outbox_adoptions, with_history boolean) RETURNS SETOF text[]
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -135,11 +140,11 @@ COMMENT ON FUNCTION outbox_adoption_trial_rows(outbox_adoptions, boolean) IS
 -- The statements run with the search_path of the session that called outbox_adopt, because the table's own triggers may
 -- rely on that path.
 --
--- The statements can be a DELETE followed by an INSERT of the same row. An update that moves a row to another partition
--- also fires a DELETE and an INSERT. To recognize such a move, the adoption's trigger notes each deleted row of a
--- partitioned
--- table in the setting outbox.deleted_*. The trial row does not move, and has to be forwarded as a new insert. This
--- function therefore clears that setting after each statement.
+-- The statements can be a DELETE followed by an INSERT of the same row. On a partitioned table, the adoption's trigger
+-- could mistake these for an update, because an update that moves a row to another partition also fires DELETE and then
+-- INSERT. To recognize such a move, the trigger notes each deleted row in the setting outbox.deleted_*, and reads that
+-- setting at the INSERT. The trial row has to be forwarded as a new insert, so this function clears the setting after each
+-- statement.
 CREATE FUNCTION outbox_adoption_attempt(adoption outbox_adoptions, statements text[]) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -3,8 +3,9 @@
 -- - An interval from 0s to 1 year. Copying starts when Kafka has acknowledged nothing for that long, so 0s copies every
 --   event.
 -- - "never". Writers store no copies.
--- - "default". The interval is 30 seconds. It is longer if the connector's heartbeats report Kafka's acknowledgments so
---   rarely that 30 seconds can pass while the connector is healthy.
+-- - "default". The interval is normally 30 seconds. Writers learn of Kafka's acknowledgments from the connector's
+--   heartbeats. If a healthy connector can go more than 30 seconds without reporting an acknowledgment, the default
+--   interval is extended to that longer time.
 CREATE FUNCTION outbox_set_copy_after(after text, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,9 +1,13 @@
--- Returns the name of the physical slot of a standby that has not received the WAL up to "lsn", or NULL if there is none.
--- The CDC relay and outboxctl spill call it after they have moved events from the logical slot "slot" into a table. The
--- logical slot may advance only when the standbys have the new rows. If it advanced earlier, a promoted standby would have
--- the events neither in the slot nor in the table.
+-- Finds a standby that has not received the WAL up to "lsn", and returns the name of its physical slot. Returns NULL if
+-- there is no such standby.
 --
--- Only the standbys that may keep a synchronized copy of the logical slot count. They are recognized in two ways:
+-- The CDC relay and outboxctl spill call this function after they have moved events from the logical slot "slot" into a
+-- table. They may advance the logical slot only when the standbys have received the table's new rows. Otherwise, a
+-- standby's synchronized copy of the slot could move past the events before the rows arrive. If that standby were then
+-- promoted, it would have the events neither in the slot nor in the table.
+--
+-- The function therefore considers only the standbys that may keep a synchronized copy of the logical slot. It recognizes
+-- such a standby by either of these signs:
 --
 -- - The standby's physical slot is active and has a catalog_xmin. A standby reports a catalog_xmin only if it has logical
 --   slots.

@@ -1,10 +1,13 @@
 -- Marks a slot as being in repair, so that writers and OutboxCdcSource do not use it until outbox_end_repair is called. The
 -- script recovery/repair_slot.sql calls this function before it changes or drops the slot.
 --
--- The function first checks whether another reader, meaning a program other than the connector, has advanced the slot. In
--- that case, writers may have stopped storing safety copies. The advance cannot be detected once the slot is dropped, so
--- the function records it by setting outbox_copying.healthy_age to NULL. That value means that writers store no copies. If
--- a possible gap is recorded for the slot later, no part of the gap counts as covered by copies.
+-- The repair may later record a possible gap for the slot. Such a gap normally omits the time during which writers stored
+-- safety copies, because those events can be restored. But if a program other than the connector has advanced the slot,
+-- writers may have stopped storing copies. For example, they stop when Debezium's PostgresConnector takes over the slot.
+--
+-- The advance cannot be detected once the slot is dropped, so this function checks for it first. If the slot has been
+-- advanced, the function sets outbox_copying.healthy_age to NULL, which means that writers store no copies. No part of a
+-- later gap then counts as covered by copies.
 CREATE FUNCTION outbox_begin_repair(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

@@ -3,8 +3,8 @@
 -- shows the result, and the checks of a publication compare it with the actual filter.
 --
 -- The filter selects rows by a hash of the aggregate ID. It clears the sign bit of the hash, because mod would return a
--- negative shard index for a negative hash. admin/2_publication.sql, which creates the publications, must use the same
--- expression.
+-- negative shard index for a negative hash. The script admin/2_publication.sql creates the publications, and must use the
+-- same expression.
 CREATE FUNCTION outbox_shard_filter(shards integer, shard integer) RETURNS text
 LANGUAGE sql IMMUTABLE
 SET search_path = pg_catalog, pg_temp

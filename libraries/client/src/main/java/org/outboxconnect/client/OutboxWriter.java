@@ -19,8 +19,7 @@ import org.outboxconnect.client.internal.tracing.TraceSource;
 import org.outboxconnect.contract.internal.ExplicitTopics;
 
 /**
- * Appends events to the outbox inside the caller's transaction: they are published if, and only if,
- * it commits. {@link OutboxMode} says how they are written; the default is {@link
+ * Appends events to the outbox inside the caller's transaction. The events are published if, and only if, that transaction commits. {@link OutboxMode} says how the events are written; the default is {@link
  * OutboxMode#TRANSIENT}.
  *
  * <p>A writer is immutable and thread-safe, but a {@link Connection} is not. The writer uses a
@@ -31,16 +30,13 @@ import org.outboxconnect.contract.internal.ExplicitTopics;
  *
  * <p>From the connection, the writer also recognizes MySQL, MariaDB and the other databases that
  * have an {@link org.outboxconnect.sql.SqlDialect}. In those databases, each event stays a row
- * until it is cleaned up, and <b>a failed insert rolls the transaction back</b>. The writer does
- * that itself, because the database would undo only the failed statement. Do not continue after a
+ * until it is cleaned up, and <b>a failed insert rolls the transaction back</b>. The writer performs that rollback itself, because the database would undo only the failed statement. Do not continue after a
  * failed insert or a deadlock: the next statement begins a new transaction.
  *
  * <p>Delivery is at least once: consumers must expect duplicates and detect them by {@link
  * OutboxEvent#id()}, for example with {@link Inbox}.
  *
- * <p>A writer uses one statement for single events and one for lists, which pgjdbc prepares on the
- * server from their fifth use. The driver sends {@code BEGIN} and savepoints in the same packet as
- * the statement. Other drivers work too, but report less about an error.
+ * <p>On PostgreSQL, a writer uses one SQL statement for single events and another for lists. The driver pgjdbc prepares each statement on the server from its fifth use, and sends {@code BEGIN} and savepoints in the same packet as the statement. Other drivers work too, but report less about an error.
  *
  * <p>Append events before the commit. A callback that runs after the commit has no transaction to
  * join, so an event that it appends is either lost or committed separately.
@@ -280,8 +276,7 @@ public final class OutboxWriter {
      * Locks the aggregate of each event until the transaction ends, so that the polling relay
      * publishes each aggregate's events in commit order. Off by default; CDC does not need it.
      *
-     * <p>It costs one more round trip, and an advisory lock per aggregate. PostgreSQL's defaults
-     * allow 6,400 locks in all. Transactions that lock aggregates or rows in different orders can
+     * <p>It costs one more round trip, and an advisory lock per aggregate. With its default settings, a PostgreSQL server allows 6,400 locks for all sessions together. Transactions that lock aggregates or rows in different orders can
      * deadlock, and must then be retried.
      */
     public Builder lockAggregates(boolean lock) {
@@ -298,9 +293,9 @@ public final class OutboxWriter {
      * <p>This setup has Debezium's guarantees and no more: <b>an event is lost unless a usable
      * replication slot exists from its write until its delivery</b>. Binary payloads, tombstones
      * and events that name their own topic are refused with {@link InvalidEventException}, and
-     * {@link #build} refuses {@link OutboxMode#WAL_MESSAGE}. A write to a full installation's own
-     * table fails. A write to an adopted table is accepted; that is a table of yours whose inserts
-     * a trigger forwards to a full installation.
+     * {@link #build} refuses {@link OutboxMode#WAL_MESSAGE}.
+ *
+ * <p>With this setting, a write to a full installation's own outbox table fails. A write to an adopted table is accepted. An adopted table is a table of yours with a trigger that forwards each insert to a full installation.
      */
     public Builder oneTable() {
       isOneTable = true;
@@ -385,9 +380,7 @@ public final class OutboxWriter {
 
     /**
      * Makes the writer reject an event that names its own topic, unless that topic is in the given
-     * list. Pass the value of the relay's setting {@code explicit.topics}. PostgreSQL does not need
-     * this, because its write functions check that list themselves. Other stores would accept such
-     * an event, and the relay would then park it.
+     * list. Pass the value of the relay's setting {@code explicit.topics}. On PostgreSQL you do not need this method, because the write functions check that list themselves. Other stores would accept an event with an unlisted topic, and the relay would then park it.
      *
      * @throws IllegalArgumentException if an entry is neither a name nor a pattern
      */

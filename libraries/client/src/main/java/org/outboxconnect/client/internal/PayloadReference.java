@@ -13,7 +13,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The JSON that is published in place of a payload that is kept in a payload store, such as S3. The
+ * A reference to a payload in a payload store, such as S3. The reference is published as JSON in place of the payload. The
  * JSON is an array that contains a string and an object, so that a consumer cannot mistake it for
  * the event: even a lenient JSON mapper cannot bind such an array to an event's class.
  *

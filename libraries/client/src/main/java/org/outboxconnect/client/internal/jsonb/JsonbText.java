@@ -16,14 +16,12 @@ import org.outboxconnect.client.internal.Text;
 import org.outboxconnect.client.internal.event.EventFault;
 
 /**
- * Reads a JSON text once and determines whether jsonb can hold it and how long its text will be.
- * One instance reads one text.
+ * Determines whether PostgreSQL's type jsonb can hold a JSON text, and how long the text will be when PostgreSQL prints it. An instance reads only one text, in a single pass.
  */
 public final class JsonbText {
 
   // The maximum nesting depth. It equals the default limit of Jackson's readers, so that most
-  // consumers can read the payload. PostgreSQL
-  // accepts deeper nesting.
+  // consumers can read the payload. PostgreSQL itself accepts deeper nesting.
   private static final int MAX_DEPTH = 1000;
 
   private static final JsonFactory JSON =
@@ -33,8 +31,7 @@ public final class JsonbText {
           // would grow and never shrink.
           .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
           .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
-          // Lift Jackson's length limits. The text is in memory already, and the writer limits its
-          // size with a better error message.
+          // Lift Jackson's length limits. The text is in memory already. The outbox writer has its own size limit, and gives a better error message than Jackson.
           .streamReadConstraints(
               StreamReadConstraints.builder()
                   .maxNestingDepth(MAX_DEPTH)

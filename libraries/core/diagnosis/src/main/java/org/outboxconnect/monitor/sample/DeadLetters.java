@@ -3,8 +3,7 @@ package org.outboxconnect.monitor.sample;
 import java.time.Duration;
 
 /**
- * Summarizes the dead letters of one consumer, which are its rows in the table {@code
- * inbox_parked}.
+ * Summarizes one consumer's rows in the table {@code inbox_parked}. Each row stands for a dead letter, or for a record that waits behind a dead letter.
  *
  * @param schema the schema of the inbox
  * @param consumer the consumer's name

@@ -62,8 +62,7 @@ final class ConsumerDatabase {
   enum Purpose {
     BOOKKEEPING,
     /**
-     * Bookkeeping in a tenant's database, which the application's {@code MessageContext} has
-     * selected. That database may have been removed.
+     * Bookkeeping in a tenant's database, which the application's {@code MessageContext} has selected. If that database has been removed, the transaction fails instead of being retried.
      */
     TENANT_BOOKKEEPING,
     /**
@@ -116,7 +115,7 @@ final class ConsumerDatabase {
     return retrying(work, purpose);
   }
 
-  /** Wraps a handler so that the application's tracing resumes while it runs. */
+  /** Wraps a handler so that it is traced. Tracing is suppressed for the consumer's own statements, so the wrapper turns tracing on for the duration of the handler's call. */
   Settings.Handler traced(Settings.Handler handler) {
     return (connection, records) -> {
       resumeTracing();
@@ -217,9 +216,7 @@ final class ConsumerDatabase {
   }
 
   /**
-   * Whether the application's {@code MessageContext} has selected a database that no longer exists.
-   * This needs its own check, because a connection pool reports such a database in the same way as
-   * an outage, which would be retried forever.
+   * Whether the application's {@code MessageContext} has selected a database that no longer exists. A connection pool reports such a database in the same way as an outage. Without this check, the transaction would therefore be retried forever.
    */
   private boolean isRemovedTenant(Exception failure) {
     return settings.context() != null && SqlStates.isMissingDatabase(failure);

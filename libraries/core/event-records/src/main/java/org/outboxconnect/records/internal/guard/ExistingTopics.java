@@ -25,8 +25,7 @@ public final class ExistingTopics {
     boolean lacksPartition(String topic, int partition);
 
     /**
-     * Returns the violation if the topic's settings will certainly make Kafka refuse the record.
-     * Returns null if Kafka may accept the record.
+     * Checks a record against its topic's settings. If those settings will certainly make Kafka refuse the record, the result describes the reason. The result is null if Kafka may accept the record.
      *
      * @param value the record's value, encoded as the column {@code payload} stores it in the given
      *     format

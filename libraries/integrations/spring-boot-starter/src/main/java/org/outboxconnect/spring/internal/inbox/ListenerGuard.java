@@ -28,8 +28,7 @@ import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Fails an inbox listener that requests something that its transaction cannot provide. The starter
- * begins that transaction and inserts the inbox row before it calls the listener. It is then too
+ * Fails an inbox listener that requests something that its transaction cannot provide. An inbox listener is an application method that applies events. The Spring Boot starter begins the listener's transaction and inserts the event's inbox row before it calls the listener. It is then too
  * late for the listener to request a stricter isolation level, or to select another database of a
  * routing data source. It is also too late to lock a table before the transaction's snapshot is
  * taken. Without this guard, such requests would be silently ignored.
@@ -37,10 +36,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class ListenerGuard {
 
   /**
-   * Finds the tables that this transaction has locked with LOCK TABLE. DDL statements take the same
-   * kinds of lock, so the query excludes the tables that this transaction has changed with DDL. DDL
-   * writes the table's row in {@code pg_class}, and the {@code xmin} of a row that this transaction
-   * has written has an age of zero or less.
+   * Finds the tables that this transaction has locked with LOCK TABLE. DDL statements take the same kinds of lock, so the query excludes the tables that this transaction has changed with DDL. It recognizes such a table by its row in {@code pg_class}. DDL writes that row, and {@code age(xmin)} is zero or less for a row that this transaction has written.
    */
   private static final String HAS_LOCKED_TABLE =
       """
@@ -64,11 +60,9 @@ final class ListenerGuard {
     final ListenerTransaction declared;
 
     /**
-     * The routing data source whose selected database must not change during the call. It is null
-     * if there is no router to watch. For a listener with its own {@code @Transactional}, it also
-     * becomes null at the first statement, because that statement would fix the transaction's
-     * database even without an inbox. A later change of the router's lookup key would have no
-     * effect anyway.
+     * The routing data source that the guard watches; null if there is none to watch. The guard fails the listener if the listener makes this router select another database during the call.
+ *
+ * <p>If the listener has its own {@code @Transactional}, the guard stops watching at the listener's first SQL statement, and sets this field to null. Even without an inbox, that statement would bind the transaction to one database, and a later change of the router's lookup key would have no effect.
      */
     @Nullable AbstractRoutingDataSource router;
 
