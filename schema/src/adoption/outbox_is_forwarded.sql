@@ -1,7 +1,9 @@
 -- Returns whether a table has the triggers with which outbox_adopt forwards its inserts to an outbox, and whether all of
--- them are enabled on the table and on its direct partitions. Unlike outbox_adoption_has_triggers, this function checks
--- only the present state, and does not notice a trigger that was disabled for a while. outbox_try_adoption,
--- outbox_adoption_fault and outbox_unadopted_tables call it.
+-- them are enabled on the table and on its direct partitions. outbox_try_adoption, outbox_adoption_fault and
+-- outbox_unadopted_tables call this function.
+--
+-- It checks only whether the triggers are enabled at present. Unlike outbox_adoption_has_triggers, it does not notice a
+-- trigger that was disabled for a while and then enabled again.
 CREATE FUNCTION outbox_is_forwarded(source_table regclass) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -34,10 +34,10 @@ COMMENT ON COLUMN outbox_slots.relay_cluster IS 'outbox_cluster() at the relay''
 COMMENT ON COLUMN outbox_slots.relay_lsn IS
   'The highest LSN that OutboxCdcSource has confirmed. It is written first, so a slot beyond it was recreated or advanced by something else.';
 
--- Holds the flags. A flag marks the outbox row with the same position and id as a fallback row. Writers and the recovery of
--- a slot insert flags, and the connector deletes them when it has published their rows. The flags are kept in a separate
--- table instead of a column of the outbox, so that they affect neither the outbox tables nor the way in which a transient
--- event is written.
+-- Records which rows of the outbox tables are fallback rows. Each row of this table is called a flag, and marks the outbox
+-- row with the same position and id. Writers and the recovery of a slot insert flags. The connector deletes a flag when it
+-- has published the flagged row. The flags are kept in a separate table instead of a column of the outbox, so that they
+-- affect neither the outbox tables nor the way in which a transient event is written.
 -- - lsn orders the fallback row among the changes in the slot. The connector publishes the row before any change at or
 --   after this LSN.
 -- - shard_hash is the hash of the row's aggregate ID, which selects the shard.
@@ -90,11 +90,12 @@ COMMENT ON TABLE outbox_heartbeat IS
 COMMENT ON COLUMN outbox_heartbeat.acknowledged IS
   'The beat_at of an earlier heartbeat up to which Kafka had acknowledged every record. Only outbox_status may rely on it.';
 
--- Records how far the connector of a slot has read each outbox, and whether a probe of that outbox is lost.
--- outbox_cdc_confirm_reads and outbox_cdc_probe_lost insert its rows.
--- - relay_lsn is a copy of outbox_slots.relay_lsn, the highest LSN that the relay has confirmed. A relay that does not use
---   probes updates only the original. If the two values differ, such a relay has taken over the slot, and the row is
---   ignored.
+-- Records how far the connector of a slot has read each outbox, and whether a probe of that outbox is lost. A probe is lost
+-- if it has not arrived through the slot, which means that the slot may have skipped the outbox's events too.
+-- outbox_cdc_confirm_reads and outbox_cdc_probe_lost insert the rows of this table.
+-- - relay_lsn is a copy of outbox_slots.relay_lsn, the highest LSN that the relay has confirmed. A relay that uses probes
+--   updates both columns, but a relay without probes updates only the one in outbox_slots. If the two values differ, a
+--   relay without probes has therefore taken over the slot, and the row of this table is ignored.
 -- - read_lsn is the LSN of the newest row or probe that has arrived from the outbox. Housekeeping waits for it to advance
 --   before it marks rows as published.
 -- - lost_lsn is the end of the WAL at the time when a probe was reported as lost. While it is set, writers store fallback

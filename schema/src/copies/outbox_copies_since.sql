@@ -1,6 +1,9 @@
 -- Returns the time at which the event of an outbox's oldest safety copy was written, or NULL if the outbox has no copies.
--- outboxctl status shows this time. The search starts at the LSN that outbox_cdc_settle_copies has stored in
--- outbox_bookmarks, so that it does not step over the index entries of deleted copies.
+-- outboxctl status shows this time.
+--
+-- Deleted copies leave entries in the index until a vacuum removes them, and a search from the start of the index would
+-- have to read all those entries. The search therefore starts at the LSN up to which outbox_cdc_settle_copies has deleted
+-- copies, if that function has stored such an LSN in outbox_bookmarks.
 CREATE FUNCTION outbox_copies_since(outbox regclass) RETURNS timestamptz
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off

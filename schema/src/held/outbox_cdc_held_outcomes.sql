@@ -3,15 +3,17 @@
 --
 -- - 'delivered': Kafka has acknowledged the event. The function deletes the event from outbox_held, and marks its retained
 --   row in the outbox table as published, if there is such a row.
--- - 'refused': the event has caused the Kafka Connect task to fail. The function parks the event and sets is_refused. If
---   another event of the topic was parked in this way within the last ten minutes, it also sets holds_topic, which makes
---   all events of the topic wait. If the event was already parked, the failed attempt was an automatic retry by the relay,
---   and holds_topic keeps its value.
--- - Any other outcome is the new state of an event that has to stay in outbox_held.
+-- - 'refused': the event has caused the Kafka Connect task to fail. The function parks the event and sets is_refused.
+-- - Any other outcome, such as 'parked', is the new state of an event that has to stay in outbox_held.
 --
--- Retained rows are marked only if their table is a registered outbox, and if this function's owner has the privileges of
--- the table's owner. The function is SECURITY DEFINER, so an UPDATE of any other table would run that table's triggers with
--- the privileges of the function's owner.
+-- For a refused event, the function also decides on holds_topic, the column that makes all events of the topic wait:
+--
+-- - If the event was already parked, the failed attempt was an automatic retry by the relay. holds_topic keeps its value.
+-- - Otherwise, the function sets holds_topic if another parked event of the topic was refused within the last ten minutes.
+--
+-- The function is SECURITY DEFINER, so marking a row runs the triggers of the row's table with the privileges of this
+-- function's owner. To keep the triggers of an arbitrary table from getting those privileges, the function marks a retained
+-- row only if its table is a registered outbox, and if the function's owner has the privileges of the table's owner.
 CREATE FUNCTION outbox_cdc_held_outcomes(slot text, places bigint[], outcomes text[], topics text[], reasons text[]) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

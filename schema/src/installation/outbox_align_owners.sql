@@ -1,25 +1,29 @@
 -- Gives the shared tables of the installation to the role that owns its functions, and guards against an outdated version
 -- of admin/1_roles.sql, the script that creates the roles and assigns the owner. The installation script and
--- outbox_report_grants call it.
+-- outbox_report_grants call this function.
 --
 -- An installation belongs either to the shared role outbox_owner, which several installations on a server can use, or to a
--- role of its own, such as outbox_owner_shop. The result is normally NULL. If the functions belong to the shared role but a
--- table belongs to an installation's own role, the function stops and returns that role, so that the caller can raise an
--- error.
+-- role of its own, such as outbox_owner_shop. An outdated admin/1_roles.sql gives all functions to the shared role, but
+-- only the tables that existed in its release. If the remaining tables keep another owner, writes fail. The function
+-- prevents that in two steps:
 --
 -- 1. It changes the owner of each table that does not belong to the owner of the functions. It skips the changes for which
---    the current role lacks the privileges.
--- 2. It creates an empty procedure named outbox_emit without arguments, the "blocker". The first release's
---    admin/1_roles.sql would change the owner of only some tables, so it must not succeed on this schema. That script calls
---    none of our functions, so no function can refuse it. But it runs GRANT EXECUTE ON FUNCTION for every routine named
---    outbox_emit, and that statement fails for a procedure.
+--    the current role lacks the privileges. If the functions belong to the shared role but a table belongs to an
+--    installation's own role, the function stops and returns the table's owner, so that the caller can raise an error. In
+--    every other case the result is NULL.
+-- 2. It creates an empty procedure named outbox_emit without arguments, the "blocker". The blocker stops the first
+--    release's admin/1_roles.sql. That script calls none of our functions, so step 1 never runs for it. But the script runs
+--    GRANT EXECUTE ON FUNCTION for every routine named outbox_emit, and that statement fails for a procedure.
 --
--- If the outbox already belongs to the shared role, step 2 drops the blocker instead. If the user has created a routine
--- with the blocker's name and signature, step 2 does nothing.
+-- If the outbox already belongs to the shared role, the blocker is not needed, and step 2 drops it instead. If the user has
+-- created a routine with the blocker's name and signature, step 2 does nothing.
 --
--- The blocker's body has the text "-- Made by outbox_create" in its second line. That text marks the routines that we
--- generate. outbox_regenerate, which generates the write functions, accepts the blocker as ours because of it. The text
--- must not be in the first line, because a body that starts with it marks a write function.
+-- The write function outbox_emit has the same name as the blocker. Our code tells routines with that name apart by the text
+-- "-- Made by outbox_create" in their bodies:
+-- - A body that starts with the text belongs to a generated write function.
+-- - The blocker has the text in its second line. outbox_regenerate, which generates the write functions, therefore accepts
+--   the blocker as ours, but the blocker is not mistaken for a write function.
+-- - A body without the text belongs to a routine of the user's.
 CREATE FUNCTION outbox_align_owners() RETURNS regrole
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -38,8 +38,9 @@ final class AlertBody {
       }
       json.writeEndObject();
     } catch (IOException e) {
+      // Unreachable, because writing to a StringWriter cannot fail.
       throw new UncheckedIOException(
-          e); // Unreachable, because writing to a StringWriter cannot fail.
+          e);
     }
     return text.toString();
   }

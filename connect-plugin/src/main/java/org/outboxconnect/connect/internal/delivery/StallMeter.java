@@ -18,11 +18,11 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
 /**
- * Measures for how long the oldest record has been in the producer, and asks Kafka about the state
- * of the topics to explain a long wait, which is called a <i>stall</i>. This class reports a stall
- * to operators as a publish error, but its caller decides what to do about the stall. Neither the
- * pause that a quota imposes nor the time that a record spends in the SMTs and converters is a
- * stall. Only one thread at a time may use it.
+ * Measures for how long the oldest unacknowledged record has been waiting in the Kafka producer. A long wait is called a <i>stall</i>. To find the cause of a stall, this class asks Kafka about the state of the topics. It reports the stall to operators as a publish error, but the caller decides what to do about the stall.
+ *
+ * <p>Two kinds of wait do not count as a stall: the pause that a Kafka quota imposes, and the time that a record spends in the SMTs and converters. A long wait of the second kind is still reported as a publish error.
+ *
+ * <p>Only one thread at a time may use an instance, except that any thread may call {@link #isSlow()}.
  */
 // Records are compared by identity. A retried record equals its earlier attempt, so equals() would
 // hide that a new wait has begun.
@@ -224,8 +224,7 @@ final class StallMeter {
   }
 
   /**
-   * Returns the missing topic for which the task's thread is blocked, or null. An offline partition
-   * does not block the thread, because its topic is in the metadata.
+   * Returns the missing topic for which the task's thread is blocked, or null. The producer blocks the sending thread while it has no metadata for a record's topic. An offline partition does not block the thread, because the producer does have the metadata of that partition's topic.
    */
   private @Nullable String awaitedTopic(String ofOldest, @Nullable String blockedIn) {
     if (worker.link == null) {
