@@ -4,13 +4,17 @@
 -- Each event must be parked, or must be waiting for its topic to become available. If any event is in another state, the
 -- function fails and changes nothing, because that event may be in flight to Kafka at this moment.
 --
+-- A discarded event that has a row in the outbox could still be sent by a replay, which is an operator's request to send
+-- stored events again. The table outbox_discarded prevents this. A replay omits the events in that table, unless the
+-- operator names them by ID.
+--
+-- The function takes these steps:
+--
 -- 1. It deletes the events' entries from <outbox>_parked, which the polling relay uses, and from outbox_held, which the CDC
---    relay uses. A transient event has no row in the outbox, so it is then gone.
+--    relay uses. A transient event has no row in the outbox, so the event is then gone.
 -- 2. It marks the events that do have a row in the outbox as published.
--- 3. It deletes the old entries of the table outbox_discarded whose events the cleanup job has since deleted from the
---    outbox.
--- 4. It records the IDs in outbox_discarded. A replay is an operator's request to send stored events again. A replay omits
---    the events in that table, unless the operator names them by ID.
+-- 3. It prunes outbox_discarded. An entry is deleted if housekeeping has deleted the entry's event from the outbox.
+-- 4. It records the IDs of the discarded events in outbox_discarded.
 --
 -- The caller may lack the privilege for steps 3 and 4, because earlier releases of admin/1_roles.sql grant nothing on
 -- outbox_discarded. The function then skips both steps, and raises a warning.

@@ -1,20 +1,26 @@
--- Performs one step of waiting for slots that are close to their WAL limit, max_slot_wal_keep_size. The script
--- admin/3_slot.sql calls it before each batch of safety copies that it restores. Restoring writes WAL, which every slot of
--- the server has to retain, so it could invalidate a slot. A slot whose reader is running releases that WAL after a while.
+-- Helps a restore of safety copies to wait while any slot is close to its WAL limit, max_slot_wal_keep_size. The script
+-- admin/3_slot.sql calls this function before each batch of copies that it restores. Restoring writes WAL, which every slot
+-- of the server has to retain, so a restore could invalidate a slot. Waiting helps because a slot whose reader is running
+-- releases that WAL after a while.
 --
--- The caller passes both results to the next call, and repeats the call until "waiting" is NULL. It may then restore a
--- batch.
+-- A slot's "headroom" (safe_wal_size) is the number of bytes of WAL that can still be written before the slot exceeds the
+-- limit. A slot's "reserve" is the headroom that the slot must have for the restore to continue. By default, the reserve is
+-- half of max_slot_wal_keep_size.
+--
+-- One call performs only one short step of the wait. The caller passes both results to the next call, and repeats the call
+-- until "waiting" is NULL. The caller may then restore a batch. The results are:
 --
 -- - "waiting" holds the deadline of the current wait, and the restart_lsn that each awaited slot had when the wait began.
 --   The setting outbox.recovery_timeout gives the length of the wait, by default 2 minutes.
--- - "reserves" maps a slot's name to its reserve, which is the headroom in bytes (safe_wal_size) that the slot must have
---   left. A null value means that the slot is ignored. A slot without an entry must have half of max_slot_wal_keep_size
---   left.
+-- - "reserves" maps a slot's name to a reserve that replaces the default. A null value means that the slot is ignored.
 --
--- If a slot still has too little headroom at the deadline, the function adds an entry for it to "reserves". If the slot has
--- advanced during the wait, its reserve becomes half of its current headroom, so the restore can use the other half before
--- it waits again. If the slot has not advanced, the function warns, and ignores the slot from then on. It does the same if
--- the new reserve would be below 4 MB, which is about the WAL that one batch writes.
+-- If a slot still has less headroom than its reserve at the deadline, the function gives the slot a new entry in
+-- "reserves":
+--
+-- - If the slot has advanced during the wait, its reserve becomes half of its current headroom. The restore can then use
+--   the other half before it waits again.
+-- - If the slot has not advanced, or if the new reserve would be below 4 MB, the function warns, and ignores the slot from
+--   then on. One batch writes about 4 MB of WAL.
 CREATE FUNCTION outbox_await_headroom(INOUT reserves jsonb, INOUT waiting jsonb)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -13,8 +13,7 @@ import org.outboxconnect.schema.internal.SchemaObject;
 import org.outboxconnect.schema.internal.SchemaPart;
 
 /**
- * The tables of a database, and which of them are "ours", which means that an installation of
- * Outbox Connect has created them. Reading them needs no privilege.
+ * A list of the tables of a database, which shows for each table whether it is "ours". A table is ours if an installation of Outbox Connect has created it. Reading this list from the database needs no privilege.
  */
 public record Tables(List<Table> all) {
 

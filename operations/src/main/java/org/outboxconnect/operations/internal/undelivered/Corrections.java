@@ -35,9 +35,7 @@ import picocli.CommandLine.Option;
 final class Corrections {
 
   /**
-   * The parts of an {@link Envelope} that can be corrected. An envelope wraps an event's value
-   * together with these parts. An event that names its own topic has such an envelope in its column
-   * {@code payload}.
+   * The names that {@code --set} accepts although they are not columns of the outbox. If an event names its own topic, its column {@code payload} holds an {@link Envelope}. The envelope is a JSON object that contains the event's value together with the parts that are listed here.
    */
   private static final List<String> PARTS = List.of("topic", "partition", "key", "timestamp");
 
@@ -184,11 +182,7 @@ final class Corrections {
   }
 
   /**
-   * Returns the corrected headers. If the payload is not JSON, the result keeps the header that
-   * marks the payload's format. For such a payload, the result also keeps the original content type
-   * and the original header {@link Envelope#SENT_AT}, unless the correction sets them. {@code
-   * SENT_AT} shows that the application gave its Kafka record no timestamp, so that the stored
-   * timestamp is only the time of the send.
+   * Returns the headers of {@code --set headers}, which replace the event's original headers. If the payload is not JSON, three of the original headers are kept: <ul> <li>The header that marks the payload's format is always kept. <li>The content type is kept unless the correction sets it. <li>{@link Envelope#SENT_AT} is kept unless the correction sets it. This header shows that the application gave its Kafka record no timestamp, and that the stored timestamp is only the time of the send. </ul>
    */
   private String headers(PayloadFormat format, @Nullable String original) {
     if (!(parse(get("headers")) instanceof ObjectNode corrected)) {

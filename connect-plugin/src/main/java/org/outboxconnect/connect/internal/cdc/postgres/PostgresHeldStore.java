@@ -35,9 +35,7 @@ record PostgresHeldStore(
   /**
    * A change to one held event, in the form that {@code outbox_cdc_held_outcomes} takes.
    *
-   * @param outcome what happened to the held event: the lowercase name of its new {@link
-   *     HeldState}, {@code delivered} if Kafka has acknowledged it, or {@code refused} if it has
-   *     caused the task to fail
+   * @param outcome what happened to the held event. The value {@code delivered} means that Kafka has acknowledged the event, so its row is deleted. The value {@code refused} means that the event has caused the task to fail, so the event is parked. Any other value is the lowercase name of the event's new {@link HeldState}
    */
   private record Outcome(long place, String outcome, String topic, @Nullable String reason) {}
 

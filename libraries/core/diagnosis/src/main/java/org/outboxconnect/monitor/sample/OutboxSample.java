@@ -63,8 +63,7 @@ public record OutboxSample(
   }
 
   /**
-   * Returns {@code status} if it contains the delay of the relay that the monitor watches for this
-   * outbox. Older connectors do not report their progress, so the result is empty for them.
+   * Returns {@code status} if it shows the progress of the relay that the monitor watches. That requires two things. First, the status must contain the relay's delay, which older connectors do not report. Second, the status must list the watched slot, or must name a polling relay if the monitor watches no slot for this outbox.
    */
   public Optional<RelayStatus> progress() {
     return Optional.ofNullable(status)
@@ -75,8 +74,9 @@ public record OutboxSample(
   }
 
   /**
-   * The fallback rows, which stayed in the table because no slot was usable when they were written,
-   * and which no relay publishes by itself. The result is empty if they are unknown. It is also
+   * The fallback rows, which stayed in the table because no slot was usable when they were written. The connector {@code OutboxCdcSource} publishes them by itself once a slot works again. With another CDC relay, an operator has to run {@code outboxctl recover}.
+ *
+ * <p>The result is empty if the fallback rows are unknown. It is also
    * empty with polling and in a one-table setup, which have no fallback rows.
    */
   public Optional<WaitingRows> kept() {
