@@ -1,15 +1,20 @@
--- Restores one batch of a slot's safety copies, deletes another batch, and returns the two numbers. OutboxCdcSource,
--- outboxctl spill and outbox_beat call it. max_rows limits each batch, for each outbox.
+-- Processes the safety copies of a slot's events. The function restores one batch of copies whose events the slot has lost,
+-- deletes one batch of copies whose events are delivered, and returns the two numbers. OutboxCdcSource, outboxctl spill and
+-- outbox_beat call it. max_rows limits each batch, for each outbox.
 --
--- 1. The function turns the copies of events that the slot has lost into fallback rows (see outbox_restore_copies).
--- 2. It deletes the copies that the slot has passed, which are those below the slot's restart_lsn. Their events are
---    delivered, because a transaction that wrote before restart_lsn has committed before confirmed_flush_lsn. Copies below
---    outbox_copying.read_from are not deleted, because the slot may have skipped their events.
--- 3. If outbox_copies is large, the function stores in outbox_bookmarks the LSN at which the next deletion can start.
+-- The function takes these steps:
+-- 1. It turns the copies of the lost events into fallback rows (see outbox_restore_copies).
+-- 2. It deletes the copies whose LSN is below the slot's restart_lsn. A transaction that wrote before restart_lsn has
+--    committed before confirmed_flush_lsn, so the events of those copies are delivered. The exception is the copies below
+--    outbox_copying.read_from, the LSN since which the slot has skipped no WAL. The slot may have skipped their events, so
+--    this step keeps them.
+-- 3. If the table outbox_copies is large, the function stores the LSN that step 2 has reached in outbox_bookmarks. The next
+--    call starts at that LSN, so that it does not have to step over the deleted rows.
 --
--- Step 2 reads the slot's position first. Its next statement reads outbox_slots.relay_lsn, the highest LSN that the relay
--- has confirmed. With that order, a slot that has been recreated is always found to be ahead of relay_lsn, and in that case
--- nothing is deleted.
+-- Step 2 must not trust a slot that has been recreated, because such a slot has moved without delivering the events. The
+-- function therefore reads the slot's position first. In its next statement, it reads outbox_slots.relay_lsn, the highest
+-- LSN that the relay has confirmed. When the two are read in this order, a recreated slot is always found to be ahead of
+-- relay_lsn. If the slot is ahead, step 2 deletes nothing.
 CREATE FUNCTION outbox_cdc_settle_copies(slot text, max_rows integer, OUT restored bigint, OUT deleted bigint)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off

@@ -1,8 +1,9 @@
--- Holds the state of outbox_mark_published, the function that sets published_at of ("marks") the retained rows that the CDC
--- relay has published. This small, frequently updated table has one row for each outbox. It lets the function distinguish
--- the rows that the current slot has seen from the rows that were written before that slot was created.
+-- Holds the state of the function outbox_mark_published. That function "marks" the RETAINED rows that the CDC relay has
+-- published, which means that it sets their column published_at. This small, frequently updated table has one row for each
+-- outbox. The table lets the function distinguish the outbox rows that the current slot has seen from those that were
+-- written before that slot was created.
 --
--- A row is valid only while these four columns match the current setup:
+-- A row of this table applies only while these four columns match the current setup:
 --
 -- - system_identifier identifies the PostgreSQL server. If a dump is restored to another server, the row does not apply
 --   there.

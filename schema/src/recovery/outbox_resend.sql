@@ -3,16 +3,19 @@
 -- recovery/resend.sql call it repeatedly, until it returns 0.
 --
 -- If keep_rows is true, the rows stay in the table, as RETAINED events do, and only rows that the slot has not seen are
--- sent. If keep_rows is false, all unpublished rows are sent and then deleted, as TRANSIENT events are.
+-- sent. The outbox's entry in the table outbox_marks tells which rows those are. If keep_rows is false, all unpublished
+-- rows are sent and then deleted, as TRANSIENT events are.
 --
--- 1. It refuses to delete rows that a polling relay needs. It also refuses if recovery/retire_slot.sql has taken the slot
---    out of use.
--- 2. For a polled outbox, it refuses if no slot works. outbox_resend_rows would refuse too, but the hint in its error tells
---    the operator to create a slot, and no relay would read that slot.
--- 3. It discards the record of which rows the slot has seen, in outbox_marks, if that record is out of date.
+-- The function takes these steps:
+-- 1. It fails if keep_rows is false and a polling relay needs the rows. It also fails if recovery/retire_slot.sql has taken
+--    the slot out of use.
+-- 2. If the outbox has a polling relay, the function fails unless a slot works. Step 4 would fail in that case too, but
+--    with a hint that tells the operator to create a slot. That hint would be misleading, because no relay would read the
+--    slot.
+-- 3. It deletes the outbox's entry in outbox_marks if that entry is out of date.
 -- 4. It calls outbox_resend_rows, which sends the rows.
 -- 5. After the last batch, it deletes the obsolete entries of outbox_fallback, the table that lists the fallback rows. It
---    skips this step if the caller lacks the privilege.
+--    skips this step if the caller may not execute outbox_prune_flags, which deletes those entries.
 CREATE FUNCTION outbox_resend(
   keep_rows boolean, batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox',
   slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL) RETURNS integer
@@ -63,14 +66,17 @@ $function$;
 COMMENT ON FUNCTION outbox_resend(boolean, integer, regclass, name, name, integer) IS
   'Sends up to `batch` unpublished rows through the slot again, with the same IDs and in the order of `position`, and returns their number. Repeat until it returns 0. With keep_rows => true it takes only rows that the slot has not seen; with false it takes all, and deletes them. It refuses unless the slot works. Slot, publication and shards default to the registered ones.';
 
--- Ensures that a resent row gets a "position" above the outbox's baseline. outbox_resend calls it if the rows are to be
--- kept. The baseline, in outbox_marks, is the position above which the slot has seen every row, so only rows up to the
--- baseline are resent. A resent row takes a new position from the outbox's sequence. If that position were not above the
--- baseline, the row would be resent again.
+-- Ensures that a row which outbox_resend sends and keeps is not sent again by the next batch. outbox_resend calls this
+-- function if keep_rows is true.
 --
--- The function fails if an unpublished row has a position above the sequence's last value. If only the baseline is above
--- that value, the sequence was restarted after the baseline was recorded. The function then lowers the baseline to the
--- sequence's last value.
+-- Each outbox row gets a "position" from the outbox's sequence. The table outbox_marks stores one position as the outbox's
+-- baseline. The slot has seen every row above the baseline, so only the rows up to the baseline are resent. A resent row is
+-- reinserted, and so gets a new position. That position must be above the baseline, or the row would be resent again.
+--
+-- The function therefore handles two cases in which the sequence is too low:
+-- - An unpublished row has a position above the sequence's last value. The function fails.
+-- - No such row exists, but the baseline is above the sequence's last value. This means that the sequence was restarted
+--   after the baseline was recorded. The function lowers the baseline to the sequence's last value.
 CREATE FUNCTION outbox_require_sequence_ahead(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -99,13 +105,15 @@ COMMENT ON FUNCTION outbox_require_sequence_ahead(regclass) IS 'Private: part of
 -- of RETAINED events by accident. The function fails unless the slot works. It skips the events that the relay has stored
 -- in outbox_held.
 --
+-- The function takes these steps:
 -- 1. If keep_rows is true, it reads the outbox's baseline from outbox_marks. The slot delivers the rows whose position is
 --    above the baseline, so only the rows up to the baseline are resent. The function locks that entry of outbox_marks. The
 --    lock also blocks outbox_mark_published, the housekeeping function that marks delivered rows as published.
--- 2. It deletes and reinserts the rows in one statement, in which "kept" holds the deleted rows. The INSERT has to sort all
---    of "kept" before it inserts the first row. All rows are therefore deleted first, and no ID is in the table twice.
--- 3. If keep_rows is false, it deletes the reinserted rows at once. Such rows are inserted with published_at already set,
---    as the transient rows of outbox_write are.
+-- 2. It deletes and reinserts the rows in one statement. A row must be deleted before it is reinserted, or its ID would be
+--    in the table twice. The ORDER BY of the INSERT ensures that. The INSERT reads the deleted rows from the CTE "kept",
+--    and has to sort all of them before it can insert the first one.
+-- 3. If keep_rows is false, it deletes the reinserted rows at once. In this case, step 2 has inserted the rows with
+--    published_at already set, as outbox_write does for a TRANSIENT event.
 -- 4. It checks the slot a second time, because resending large rows takes a while, and the slot may have been lost in the
 --    meantime. If the check fails, the error undoes the whole batch.
 CREATE FUNCTION outbox_resend_rows(keep_rows boolean, batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', shards integer DEFAULT 1)

@@ -1,13 +1,17 @@
--- Returns NULL if every check constraint of an outbox can be checked for a logical decoding message. If a constraint cannot
--- be checked, it returns a RAISE statement that names the constraint. The only caller, outbox_generate_writers, does not
--- use the statement itself. If the result is not NULL, that caller makes <table>_emit write rows instead of messages.
+-- Tells whether an outbox's check constraints allow its events to be written as logical decoding messages. The write
+-- function <table>_emit normally writes such a message instead of a row. PostgreSQL applies no table constraint to a
+-- message, so that function has to check the constraints itself.
+--
+-- The result is NULL if every constraint can be checked for a message. Otherwise it is a RAISE statement that names a
+-- constraint which cannot be checked. The only caller, outbox_generate_writers, does not use the statement itself. If the
+-- result is not NULL, that caller makes <table>_emit write rows instead of messages.
 --
 -- A constraint cannot be checked for a message in two cases:
 --
--- - It uses a column that a message lacks, such as a column that the user has added.
--- - It is a merged constraint that was renamed. outbox_merge_constraints moves the standard rules into one constraint, and
---   leaves a placeholder, CHECK (true), for each rule. Only the placeholder's name identifies the rule, so the rule of a
---   renamed placeholder is unknown.
+-- - The constraint uses a column that a message lacks, such as a column that the user has added.
+-- - The constraint is a renamed placeholder. outbox_merge_constraints combines the standard constraints of an outbox into
+--   one. Under the name of each original constraint, it leaves a placeholder, CHECK (true). Only that name shows which
+--   condition the placeholder stands for. If the user renames the placeholder, the condition is therefore unknown.
 CREATE FUNCTION outbox_template_emit_refusal(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

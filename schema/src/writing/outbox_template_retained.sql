@@ -3,8 +3,9 @@
 -- for the {{placeholders}}.
 --
 -- The statements insert the rows and return their positions. They fail if a user's trigger or rule on the table has skipped
--- a row. If the outbox's slot has been retired, which means dropped on purpose, no relay can read the inserts from the WAL.
--- The statements then also flag the rows as fallback rows, so that the next relay reads them from the table.
+-- a row. An operator can retire the outbox's slot, which means dropping it on purpose. No relay can then read the inserts
+-- from the WAL. In that case, the statements also register the rows as fallback rows, so that the next relay reads them
+-- from the table.
 CREATE FUNCTION outbox_template_retained(entry outbox_registry, parts jsonb) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

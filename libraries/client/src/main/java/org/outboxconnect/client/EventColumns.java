@@ -42,7 +42,7 @@ final class EventColumns {
   }
 
   /**
-   * Checks all events, and only then uploads the large payloads.
+   * Validates the events, and converts them to columns. A large payload is uploaded to external storage, such as S3, and its column gets a reference to the upload. The uploads begin only after all events have passed validation.
    *
    * @param trace the caller's trace context, which is added to the events that have no trace
    *     context of their own
@@ -116,10 +116,7 @@ final class EventColumns {
   }
 
   /**
-   * Returns the text to store in the column {@code payload}. That is normally the given value
-   * itself. An event can also have an <i>explicit topic</i>, which it names itself instead of
-   * getting its topic from its aggregate type. For such an event, the text is an {@link Envelope}
-   * that wraps the value together with that topic.
+   * Returns the text to store in the column {@code payload}. That is normally {@code value} itself. The exception is an event with an <i>explicit topic</i>. Such an event names its own topic, instead of using the topic of its aggregate type. Its text is an {@link Envelope} that contains both the value and the topic.
    */
   static String stored(OutboxEvent event, String value) {
     return event.topic().isEmpty()

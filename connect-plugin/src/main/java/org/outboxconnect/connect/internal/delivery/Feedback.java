@@ -50,9 +50,7 @@ public final class Feedback {
   }
 
   /**
-   * Counts a refused record as a publish error. Refusals also have a counter of their own. The
-   * producer's error metric may include the same errors, and this counter shows how many of them
-   * have already been reported.
+   * Counts a record that Kafka has refused as a publish error, and also increments a separate counter of refusals. The producer's own error metric may include the same refusals. The task compares that metric with the counter to find out whether the producer has had errors that are not reported yet.
    */
   public void refusal(String cause) {
     refusals.incrementAndGet();
