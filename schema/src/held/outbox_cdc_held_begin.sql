@@ -1,15 +1,20 @@
 -- Starts a session of the CDC relay. A session is one connection of the relay to the slot, and is identified by a UUID.
 -- From this call on, outbox_cdc_hold lets only this session store events for the slot in outbox_held.
 --
--- The function also prunes outbox_held_discards. An entry of that table, a "discard", remembers an event that an operator
--- has discarded or corrected, in case the slot sends ("repeats") the original again. Two kinds of entry are deleted:
+-- The function also prunes outbox_held_discards. An entry of that table is called a "discard". It records the ID and the
+-- LSN of an event that an operator has discarded or corrected. The slot can send ("repeat") the original event again, and
+-- the entry keeps the relay from publishing that repeat. The function deletes two kinds of entry:
 --
--- 1. Entries before the slot's restart_lsn, because the slot cannot send those changes again. However, outboxctl spill may
---    have stored such a change in outbox_held, so these entries are deleted only if the slot has no spilled events (rows
---    with a negative "place"). A spill commits its rows before it advances the slot. The function therefore reads the slot
---    first and outbox_held second, so that it cannot miss a concurrent spill.
--- 2. Entries beyond the end of the WAL. They were restored from another server's dump, and could wrongly match an event
---    that this server writes later.
+-- 1. Entries whose LSN is before the slot's restart_lsn, because the slot cannot send those events again. However,
+--    outboxctl spill may have moved such an event from the slot into outbox_held, where it still waits for the relay. These
+--    entries are therefore deleted only if the slot has no spilled events, which are the rows of outbox_held with a
+--    negative "place".
+-- 2. Entries whose LSN is beyond the end of the WAL. They were restored from another server's dump, and could wrongly match
+--    an event that this server writes later.
+--
+-- For the first kind, the function reads restart_lsn first and outbox_held second, because a spill may be running at the
+-- same time. A spill commits its rows before it advances the slot. So if the function sees the advanced restart_lsn, it
+-- also sees the spilled rows.
 CREATE FUNCTION outbox_cdc_held_begin(slot text, session uuid) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

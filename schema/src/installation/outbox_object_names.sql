@@ -1,10 +1,11 @@
 -- Returns the names of the tables, views and routines that the migrations have created. The function exists because the
--- tools of earlier releases read the array literal in its body. To identify our objects, use outbox_installed_objects
--- instead. That function also compares argument types and columns, because a user's object can have the same name as one of
--- ours.
+-- tools of earlier releases read the array literal in its body.
 --
--- Do not add the names of new objects here. privileges.sql and outbox_secure_objects add them by replacing this function in
--- the database.
+-- To identify our objects, use outbox_installed_objects instead. A name alone is not enough, because a user's object can
+-- have the same name as one of ours. outbox_installed_objects therefore also compares argument types and columns.
+--
+-- Do not add the names of new objects to this file. The script privileges.sql and the function outbox_secure_objects add
+-- those names in the database, by replacing this function with a version that has a longer list.
 CREATE FUNCTION outbox_object_names() RETURNS name[]
 LANGUAGE sql STABLE
 AS $function$

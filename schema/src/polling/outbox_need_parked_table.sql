@@ -1,10 +1,12 @@
 -- Returns the table <outbox>_parked, in which the polling relay tracks an outbox's parked events. The public functions
--- outbox_release, outbox_discard and outbox_correct call it with their own argument "outbox". They pass their name as
--- "called", and the error messages show that name.
+-- outbox_release, outbox_discard and outbox_correct call this function with their own argument "outbox". They pass their
+-- name as "called", and the error messages show that name.
 --
--- The CDC relay does not need that table, because it parks events in outbox_held. If the table is missing, the function
--- therefore returns NULL if the outbox has a CDC relay or outbox_held may contain rows. In any other case, a missing table
--- is an error.
+-- A missing table is not always an error, because the CDC relay parks events in outbox_held instead. If the table is
+-- missing, the result depends on whether outbox_held could have the events:
+--
+-- - If the outbox has a CDC relay, or outbox_held may contain rows, the function returns NULL.
+-- - Otherwise, the function fails.
 CREATE FUNCTION outbox_need_parked_table(called text, outbox regclass)
 RETURNS regclass
 LANGUAGE plpgsql

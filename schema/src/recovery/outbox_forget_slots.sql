@@ -1,15 +1,26 @@
--- Records that slots are retired, which means that they are dropped on purpose and writers do not rely on them. The script
--- recovery/retire_slot.sql calls it after moving the slots' undelivered events into the outbox tables, in the transaction
+-- Records that slots are retired. To retire a slot is to drop it on purpose, so that the outbox's events are kept in the
+-- outbox table instead. The script recovery/retire_slot.sql first makes the writers keep their rows. It then copies the
+-- slots' undelivered events into the outbox tables, as fallback rows. Finally, it calls this function in the transaction
 -- that drops the slots.
 --
--- 1. It fails if another session has made writers rely on one of the slots again.
--- 2. It marks the RETAINED rows that the slots have delivered as published. It selects the rows that the slots saw by the
---    column "position". The range begins above the outbox's baseline, the position above which the slots have seen every
---    row. It ends at retired_after, the last position before the retirement began. A row in that range has been delivered
---    unless it is listed in outbox_fallback or outbox_held. The script has already listed the rows that the slots still
---    held in outbox_fallback.
--- 3. It restores the safety copies of lost events, deletes the other copies, and deletes the stored state of the slots.
--- 4. It records the LSN and the time of the retirement in outbox_retirements.
+-- The function takes these steps:
+--
+-- 1. It fails if another session has cancelled the retirement in the meantime, so that writers rely on one of the slots
+--    again to deliver their events.
+-- 2. It sets published_at on the RETAINED rows that the slots have delivered, as explained below.
+-- 3. It turns the safety copies of lost events into fallback rows, and deletes the other copies. A lost event is one that
+--    the slots can no longer deliver and are not known to have delivered.
+-- 4. It deletes the stored state of the slots.
+-- 5. It records the LSN and the time of the retirement in outbox_retirements.
+--
+-- Step 2 selects the rows by their column "position", using two bounds:
+--
+-- - The position must be above the outbox's baseline. Every row above the baseline was written after the slots were
+--   created, so its insert has reached a slot.
+-- - The position must be at most outbox_registry.retired_after, which is the last position before the retirement began.
+--
+-- A row in that range has been delivered, unless it is listed in outbox_fallback or outbox_held. A row whose event was
+-- still waiting in a slot is not marked by mistake, because the script has already listed that row in outbox_fallback.
 CREATE FUNCTION outbox_forget_slots(slots text[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

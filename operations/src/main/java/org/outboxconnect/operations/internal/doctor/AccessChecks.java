@@ -20,7 +20,7 @@ record AccessChecks(PostgresDatabase database, Report report, Roles roles) {
    * Finds the outbox group roles that this database shares with another database on the server. A
    * role is shared if it has privileges in the other database, and is one of this installation's
    * roles or inherits from one of them. The query returns the other databases, and the logins that
-   * have a shared role and may connect both here and there.
+   * have a shared role and may connect to both this database and the other one.
    */
   private static final String SHARED =
       """
@@ -38,8 +38,7 @@ record AccessChecks(PostgresDatabase database, Report report, Roles roles) {
           .formatted(MAY_CONNECT);
 
   /**
-   * Finds the unrelated login roles that have the replication privilege and may connect to this
-   * database. Such a login can read events, because logical decoding ignores table privileges. The
+   * Finds the login roles that are unrelated to the outbox, but have the replication privilege and may connect to this database. Such a login can read events, because logical decoding ignores table privileges. The
    * query leaves out the logins that are meant to replicate: those of standbys, those that are
    * connected to this database, and the members of this outbox's owner role or relay role.
    */

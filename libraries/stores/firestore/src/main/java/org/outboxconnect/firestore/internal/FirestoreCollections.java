@@ -13,8 +13,7 @@ import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.document.internal.StoredForm;
 
 /**
- * The collections of an outbox or inbox. One document, the <i>marker</i>, shows that they are
- * installed. This class does not create the indexes and the time-to-live (TTL) policy, because they
+ * The collections of an outbox or inbox. A document called the <i>marker</i> shows that these collections are installed. This class does not create the indexes and the time-to-live (TTL) policy, because they
  * are managed through a separate API of Firestore. {@link #script} returns the commands that create
  * them.
  */
@@ -118,7 +117,7 @@ public class FirestoreCollections implements Definition {
   }
 
   /**
-   * Deletes all documents. The marker goes last, so that an interrupted removal can be repeated.
+   * Deletes all documents. The marker is deleted last. If the removal is interrupted, the collections therefore still count as installed, and the removal can be repeated.
    */
   @Override
   public void drop() {

@@ -25,9 +25,9 @@ final class PostgresDeadLetters implements DeadLetters {
   private static final String ID = "coalesce(message_id::text, %s)".formatted(POSITION);
 
   /**
-   * Requests a retry of the records that wait behind the dead letters that are being retried or
-   * discarded. A record waits if it has the same key as an earlier dead letter, so it has to be
-   * retried when that dead letter is resolved. This SQL follows a WITH query named {@code changed},
+   * Requests a retry of the records that wait behind the selected dead letters. A record that has the same key as an earlier dead letter waits behind that dead letter, and has a row with the reason {@code waits} in {@code inbox_parked}. When an operator retries or discards the dead letter, the waiting record has to be retried too.
+ *
+ * <p>This SQL follows a WITH query named {@code changed},
    * which retries or discards the dead letters and returns their rows.
    */
   private static final String WAITING =
@@ -50,8 +50,7 @@ final class PostgresDeadLetters implements DeadLetters {
 
   /**
    * The keys of the retried rows, as a JSON array of {@link #KEY}. {@link #remaining} uses them to
-   * count the records that still wait behind those rows. This field keeps the keys, because the
-   * retried rows disappear from the table once the consumer has applied their records.
+   * count the records that still wait behind those rows. The keys cannot be read from the table later, because a retried row disappears once the consumer has applied its record.
    */
   private @Nullable String retriedKeys;
 
