@@ -1,12 +1,16 @@
 -- Returns the reason why our CDC connector must not read a slot yet, or NULL if it may. outbox_cdc_check calls this
 -- function when the connector checks the database.
 --
--- The connector skips the rows of tables other than its outboxes, and then confirms their LSNs to the slot. If the slot was
--- taken over from another relay, the skipped rows can be undelivered events from that relay's table. Those events would be
--- lost, so outbox_adopt must first forward them to an outbox. The function reports two cases:
--- - An adoption that uses the slot has started, but has not yet queued the slot's events.
--- - Our connector has never registered for the slot, and no adoption has taken the slot over with this publication. In
---   addition, the publication contains a table that looks like another relay's outbox.
+-- Our connector skips the rows of tables other than its outboxes, and then confirms their LSNs to the slot. Suppose that
+-- the slot previously belonged to another relay, which published the rows of its own table. The slot can still hold
+-- undelivered events from that table. Our connector would skip those events, and they would be lost. The table must
+-- therefore be adopted first, with outbox_adopt. That procedure copies the undelivered events from the slot into a queue,
+-- and then moves them from the queue to an outbox.
+--
+-- The function reports two cases:
+-- - An adoption that uses the slot has started, but has not yet copied the slot's events into the queue.
+-- - The publication contains a table that looks like another relay's outbox, and the slot is new to us. The slot is new if
+--   our connector has never registered for it, and no adoption has taken it over with this publication.
 CREATE FUNCTION outbox_takeover_problem(slot text, publication text) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

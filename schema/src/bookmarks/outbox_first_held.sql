@@ -1,7 +1,13 @@
--- Returns the commit time at which a search of outbox_held for an outbox's events in the given state can start. No such
--- event was committed before that time. The result is the bookmark that outbox_advance_held_bookmark has stored, or
--- -infinity if there is no valid bookmark. Spilled events have their own bookmark, and all other states share one.
--- outbox_count_held, outbox_oldest_held and outbox_held_problem call this function.
+-- Returns the commit time at which a search of outbox_held can start, if the search looks for an outbox's events in the
+-- given state. None of those events was committed before the returned time. outbox_count_held, outbox_oldest_held and
+-- outbox_held_problem call this function.
+--
+-- Starting at that time lets the search skip the dead index entries of delivered events. Such a stored starting point is
+-- called a "bookmark", and outbox_advance_held_bookmark stores it. Each outbox has one bookmark for the state "spilled",
+-- and one for all other states.
+--
+-- The result is -infinity if the search has to start at the beginning. That is the case if there is no bookmark, or if
+-- outbox_bookmark rejects the bookmark, for example because events have been added since the bookmark was stored.
 CREATE FUNCTION outbox_first_held(outbox regclass, state text) RETURNS timestamptz
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

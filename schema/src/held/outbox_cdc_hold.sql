@@ -1,28 +1,33 @@
 -- Appends the events that the CDC relay cannot send yet to outbox_held. "events" is a JSON array with one object for each
--- event. Each event gets the next sequence number, its "place". The function returns the last place that was assigned
--- before this call. The steps are:
+-- event. Each event gets the next sequence number, which is called its "place". The function returns the last place that
+-- was assigned before this call.
 --
--- 1. It reserves the places. "session" identifies the relay's current connection to the slot. The call fails if another
---    session has called outbox_cdc_held_begin for the slot since.
--- 2. It finds each event's outbox by its table name. It uses default_outbox if that table has been renamed or dropped, or
---    if the event is a logical decoding message that names no outbox.
--- 3. It moves an event that is already stored to its new place at the end. After a restart of the relay, the slot sends
---    ("repeats") the stored events again, and also earlier events that were still in flight to Kafka. Those earlier events
---    may have to be stored too, and moving the stored events behind them restores the order of the slot.
--- 4. It makes an exception to step 3 for fallback rows. A fallback row has no LSN, and can be a duplicate of a "streamed"
---    event, which is an event that came through the slot. The relay stores a fallback row only while no event is in flight
---    to Kafka, and does not receive it again. A stored fallback row therefore keeps its place. If an earlier session stored
---    it, the events of its aggregate before it keep their places too.
--- 5. It inserts the remaining events, except those that an operator has discarded. The relay checks outbox_held_discards
---    itself, but an operator can discard an event after that check. The function therefore repeats the check for each event
--- that has the field unless_discarded. Relays before 0.8.0 never check for discards, and must be able to park the event
--- again, so
---    they do not set that field.
+-- An event reaches the relay in one of two ways. A "streamed" event comes through the slot, and has an LSN. A fallback row
+-- is read from the outbox table, and has no LSN. The same event can arrive in both ways.
 --
--- In step 5, a fallback row has no LSN to compare, so the function looks for its flag, which is its row in outbox_fallback.
--- Discarding a fallback row deletes the flag. A fallback row without a flag was therefore read by the relay before the
--- discard, and is not stored. If the row has a flag despite the discard, an operator has replayed the event since, and it
--- is stored.
+-- 1. The function reserves the places. "session" identifies the relay's current connection to the slot, and the relay has
+--    registered it with outbox_cdc_held_begin. The call fails if another session has since registered for the slot.
+-- 2. The function finds each event's outbox by the table name in the event. It uses default_outbox if that table has been
+--    renamed or dropped, or if the event is a logical decoding message that names no outbox.
+-- 3. If an event is already stored, the function moves it to its new place at the end. This keeps the events in the order
+--    of the slot. Suppose that event A is still in flight to Kafka when the later event B is stored, and that the relay
+--    then restarts. The slot sends ("repeats") A and B again. If A has to be stored this time, it gets a place after B.
+--    Moving B to the end puts B behind A again.
+-- 4. Step 3 never moves a stored fallback row. The relay stores a fallback row only while no event is in flight to Kafka,
+--    and does not receive that row again, so there is no order to restore. If an earlier session stored the fallback row,
+--    step 3 does not move the preceding events of the same aggregate either, because they would end up behind that row.
+-- 5. The function inserts the events that are not stored yet, except those that an operator has discarded. The table
+--    outbox_held_discards lists the discarded events. The relay checks that table itself, but an operator can discard an
+--    event between that check and this call. The function therefore checks again, for each event whose field
+--    unless_discarded is true. Relays before 0.8.0 do not set that field, because they never check for discards, and must
+--    be able to park a discarded event again.
+--
+-- Step 5 recognizes a discarded streamed event by its ID and LSN. A fallback row has no LSN, so the function uses the row's
+-- "flag" instead. The flag is the entry in outbox_fallback that marks a row of the outbox as a fallback row. Discarding a
+-- fallback row deletes its flag. If the event is listed as discarded, there are thus two cases:
+-- - The row has no flag. The relay must have read the row before the operator discarded it, so the event is not stored.
+-- - The row has a flag again. After the discard, an operator has asked to publish the event with a replay, which has
+--   created a new flag. The event is stored.
 CREATE FUNCTION outbox_cdc_hold(slot text, session uuid, events jsonb) RETURNS bigint
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

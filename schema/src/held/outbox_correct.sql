@@ -1,12 +1,15 @@
 -- Replaces columns of a parked event with the values in the JSON object "corrections". Operators call it, directly or
 -- through outboxctl. The event stays parked until outbox_release is called.
 --
--- If the CDC relay has parked the event, the function changes it in outbox_held. The corrected event keeps its place, which
--- is its sequence number in that table, so the later events of its aggregate stay behind it. The slot can send ("repeat")
--- the original event again, so the original is recorded in outbox_held_discards to keep it from being published.
+-- If the CDC relay has parked the event, the function changes the event in outbox_held. The event keeps its sequence number
+-- ("place") in that table, so the later events of its aggregate stay behind it. The slot can send ("repeat") the
+-- uncorrected event again, for example after a restart of the relay. The function therefore adds an entry to
+-- outbox_held_discards, which makes the relay skip the uncorrected event.
 --
--- If the polling relay has parked the event, the event is listed in the table <outbox>_parked instead. With either relay,
--- the function also changes the event's row in the outbox table, if that row exists and is unpublished.
+-- If the polling relay has parked the event, the event is not in outbox_held. It stays in the outbox table, and the table
+-- <outbox>_parked lists it as parked.
+--
+-- With either relay, the function changes the event's row in the outbox table, if that row exists and is unpublished.
 CREATE FUNCTION outbox_correct(event_id uuid, corrections jsonb, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,15 +1,16 @@
--- Returns why rows can still be added to a partition of an outbox, or NULL if the partition is complete. "ends" is the
--- partition's upper bound. The procedure outbox_drop_partitions uses this function, and drops only complete partitions.
+-- Returns why rows can still be added to a partition of an outbox, or NULL if no more rows can be added. "ends" is the
+-- partition's upper bound. The procedure outbox_drop_partitions drops a partition only if this function returns NULL.
 --
 -- The partition key, created_at, is the start time of the writer's transaction. A transaction that began before the upper
--- bound can therefore still add a row after that time has passed. So can a prepared transaction that has a lock on the
--- partition. If the start time of a transaction is hidden from the caller, the function assumes that the transaction can
--- add a row.
+-- bound can therefore still add a row after the upper bound has passed. So can a prepared transaction that has a lock on
+-- the partition. If pg_stat_activity hides the start time of a transaction from the caller, the function assumes that the
+-- transaction can add a row.
 --
--- The function compares "ends" with now(), the start of the caller's transaction, instead of with clock_timestamp().
--- PostgreSQL takes a snapshot of pg_stat_activity when a transaction first reads that view, and the view then does not
--- change until the transaction ends. With clock_timestamp(), the function could miss a writer that began after that
--- snapshot but before the upper bound.
+-- The function checks whether the upper bound has passed by comparing it with now(), the start of the caller's transaction.
+-- clock_timestamp() would not be safe, because PostgreSQL takes a snapshot of pg_stat_activity when a transaction first
+-- reads that view, and keeps the snapshot until the transaction ends. Suppose that the snapshot is taken at 23:59:58, that
+-- a writer begins at 23:59:59, and that the upper bound is midnight. After midnight, clock_timestamp() would show that the
+-- partition has ended, but the snapshot would not show the writer.
 CREATE FUNCTION outbox_partition_open_because(partition regclass, ends timestamptz) RETURNS text
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,26 +1,28 @@
 -- Records which kind of relay publishes an outbox's events, and regenerates the write functions so that they store events
--- in a form that this relay can read. A relay calls it when it registers, and an operator calls it to switch between CDC
--- and polling.
+-- in a form that this relay can read. A relay calls this function when it registers, and an operator calls it to switch
+-- between CDC and polling.
 --
 -- "relay" is one of these values:
 -- - cdc: the connector OutboxCdcSource reads the outbox.
 -- - polling: a polling relay reads the outbox.
--- - switching: the outbox is moving from one kind of relay to the other. A relay that registers never ends this state. An
---   operator ends it by calling this function.
+-- - switching: the outbox is moving from one kind of relay to the other. The registration of a relay never ends this state.
+--   Only an operator ends it, by calling this function with another value.
 -- - unknown: no relay has registered, or Debezium's PostgresConnector reads the outbox.
 --
--- "messages" declares whether the relay reads logical decoding messages. NULL keeps the current setting if the kind of
--- relay stays the same, and means false if the kind changes.
+-- "messages" is true if the relay reads logical decoding messages. NULL keeps the current setting if the kind of relay
+-- stays the same, and means false if the kind changes.
 --
 -- 1. The function refuses to hand the outbox to the polling relay while outbox_held has events of that outbox, because only
 --    OutboxCdcSource sends those events.
--- 2. It updates the registry, and regenerates the write functions. Even if the new write functions no longer write logical
---    decoding messages, open transactions can still commit messages that the old functions wrote. messages_until therefore
---    lets the relay accept messages for up to one more day.
--- 3. It finds the outbox's slots that OutboxCdcSource has left, which are the slots whose outboxes all have the relay
---    "polling" or "unknown". It stops keeping safety copies for those slots, and removes what the connector has recorded
---    about them. The connector's last confirmed LSN in outbox_slots would make such a slot look as if it had skipped WAL.
---    The connector's old heartbeats would make the slot look stalled.
+-- 2. It updates the registry, and regenerates the write functions. Suppose that the old write functions wrote logical
+--    decoding messages, and the new ones do not. Open transactions can still commit messages that the old functions wrote.
+--    The function therefore stores a deadline in the registry's column messages_until, which lets the relay accept messages
+--    for up to one more day.
+-- 3. It cleans up after OutboxCdcSource. That connector counts as having left a slot if every outbox of the slot has the
+--    relay "polling" or "unknown". If the connector has left one of this outbox's slots, the function stops the safety
+--    copies for that slot. It also removes the connector's heartbeats, and the values that the connector has recorded in
+--    outbox_slots. If the heartbeats stayed, their age would make the slot look stalled. If the connector's last confirmed
+--    LSN stayed, a slot that advanced beyond that LSN would look as if it had skipped WAL.
 CREATE FUNCTION outbox_set_relay(relay text, messages boolean DEFAULT NULL, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,11 +1,12 @@
--- Selects the events for a replay, which publishes retained events again. outbox_replay_start queues the result, and
--- "outboxctl replay" also queries it directly. The result column "fits" is false if an event is too large for the headers
--- that a replay adds.
+-- Selects the events for a replay, which publishes retained events again. outbox_replay_start queues the selected events,
+-- and "outboxctl replay" also calls this function directly. A replay adds headers to each event. The result column "fits"
+-- is false if the event is so large that the outbox's size limit leaves no room for those headers.
 --
 -- The function leaves out these rows:
 -- - Rows that the relay has yet to send from the table. Under CDC these are the fallback rows, and under polling they are
 --   all unpublished rows.
--- - Copies of rows that an earlier replay has inserted for the polling relay. Such a copy has the header __outbox.eventId.
+-- - Copies that an earlier replay has made. With the polling relay, a replay works by inserting a copy of each selected
+--   row. Such a copy has the header __outbox.eventId.
 -- - Parked events that an operator has discarded, unless the argument "ids" names them.
 CREATE FUNCTION outbox_replay_events(
   ids uuid[] DEFAULT NULL, aggregate_type text DEFAULT NULL, aggregate_id text DEFAULT NULL, event_type text DEFAULT NULL,

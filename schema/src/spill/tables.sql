@@ -1,25 +1,29 @@
 -- Holds the state of spilling for each slot whose connector can send spilled events. The connector OutboxCdcSource creates
 -- the row through outbox_cdc_spill_reader, and "outboxctl spill" updates it. The spilled changes themselves are in
--- outbox_held, where the column "place" numbers them with negative values.
+-- outbox_held. That table numbers them in its column "place", with negative values.
 --
--- - relay_session identifies the only session that may read the spilled changes. A session here is one connection of the
---   connector to the slot. A spill resets the column, because an existing session does not know of the newly spilled
---   changes. Its stream from the slot would either lack those changes or repeat them.
+-- A "session" is one connection of the connector to the slot. The columns are:
+--
+-- - relay_session identifies the only session that may read the spilled changes. A spill clears this column, so that the
+--   connector has to begin a new session. An existing session does not know of the newly spilled changes, and its stream
+--   from the slot would either lack those changes or deliver them a second time.
 -- - is_served is false if the connector that wrote the latest heartbeat does not send spilled events.
--- - obstacle is the reason why the connector wants no spilled events, or NULL. For example, it may have settings that
---   spilled events would bypass.
+-- - obstacle is the reason why the connector's configuration rules out spilling, or NULL if spilling is allowed. For
+--   example, the connector may have settings that spilled events would bypass.
 -- - checked_at is the time at which "outboxctl spill" last checked the slot.
 -- - last_place is the place of the last spilled change. It starts far below zero, so that it stays negative as it rises.
 -- - last_lsn, last_transaction and last_micros are the end LSN, the ID and the commit time (in microseconds) of the last
---   spilled transaction. After a crash, the slot can still contain that transaction although it has been spilled. The LSN
---   alone does not prove this. The slot must contain a transaction with the same ID and commit time.
--- - offset_micros is the commit time in the connector's stored offset, recorded when a session began while spilled changes
---   were waiting. That offset does not prove that those changes were sent, so the connector must not advance the slot to
---   it.
+--   spilled transaction. A spill advances the slot past that transaction, but a crash can undo that step. The connector then
+--   advances the slot itself, provided that it can prove that the slot still contains the transaction. A matching LSN is not
+--   enough proof. The transaction in the slot must also have the same ID and commit time.
+-- - offset_micros identifies a source offset of the connector by the commit time in that offset. When a session begins, the
+--   connector normally advances the slot to the offset that Kafka Connect has stored. However, if spilled changes are still
+--   waiting at that moment, the offset does not prove that they were sent. The offset is then recorded in this column, and
+--   the connector must not advance the slot to it.
 -- - system_identifier identifies the PostgreSQL cluster on which the latest session began.
--- - inherited_place is the last place that was spilled on another cluster, before the database moved to this cluster. The
---   connector normally compares LSNs to order changes and fallback rows. It cannot do that for the changes up to this
---   place, because their LSNs belong to another WAL.
+-- - inherited_place matters after the database has moved to another cluster. It is the place of the last change that was
+--   spilled before the move. The connector normally compares LSNs to decide whether a change comes before or after a
+--   fallback row. That does not work for the changes up to this place, because their LSNs belong to the old cluster's WAL.
 CREATE TABLE outbox_spills (
   slot_name text PRIMARY KEY,
   relay_session uuid,

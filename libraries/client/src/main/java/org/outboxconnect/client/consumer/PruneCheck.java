@@ -20,7 +20,7 @@ public record PruneCheck(Instant cutoff, List<PruneReason> reasons) {
     reasons = List.copyOf(reasons);
   }
 
-  /** Whether pruning is safe, because no message that would be deleted can be redelivered. */
+  /** Whether pruning is safe. It is safe if Kafka cannot redeliver any of the messages whose inbox rows would be deleted. */
   public boolean allowed() {
     return reasons.isEmpty();
   }

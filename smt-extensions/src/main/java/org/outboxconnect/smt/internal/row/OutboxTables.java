@@ -42,8 +42,7 @@ public final class OutboxTables {
    * change of a table.
    *
    * @throws DataException for a captured change of a table that is not an outbox; the message names
-   *     that table. Without this exception, such a record would go to Debezium's topic for that
-   *     table while the task stays RUNNING, or be dropped silently
+   *     that table. Without this exception, the mistake would go unnoticed: the task would stay RUNNING, and the record would either go to Debezium's topic for that table or be dropped
    */
   public Captured capturedBy(ConnectRecord<?> record) {
     if (!(record.value() instanceof Struct change)) {

@@ -47,8 +47,7 @@ public final class StoredForm {
   public static final String PENDING = "pending";
 
   /**
-   * The field that marks an unpublished event as held. It is true once the event has to wait, and a
-   * relay has therefore moved it out of the range that normal polls read.
+   * The field that marks an unpublished event as held. A relay sets this field to true when the event has to wait, for example behind a parked event. Normal polls then skip the event.
    */
   public static final String HELD = "relay_held";
 

@@ -49,7 +49,7 @@ public final class DeadLetterTopic implements AutoCloseable {
   private final Settings settings;
   private @Nullable Producer<byte[], byte[]> producer;
 
-  /** Creates the writer, without connecting. */
+  /** Creates an instance without connecting to Kafka. */
   public DeadLetterTopic(Settings settings) {
     this.settings = settings;
   }
@@ -119,8 +119,7 @@ public final class DeadLetterTopic implements AutoCloseable {
     add(headers, "topic", raw.topic());
     add(headers, "partition", Integer.toString(raw.partition()));
     add(headers, "offset", Long.toString(raw.offset()));
-    // Store the original timestamp of a record that has no event ID. The ID of such a record can be
-    // derived from its position and timestamp, and a redrive must derive the same ID.
+    // If a record has no event ID, the consumer can derive an ID from the record's topic, partition, offset and timestamp. A redrive must derive the same ID, so store the original timestamp too.
     if (RecordIds.eventId(raw.headers()) == null) {
       add(headers, "timestamp", Long.toString(raw.timestamp()));
     }
