@@ -1,7 +1,9 @@
--- Returns the row of outbox_adoptions, which holds the settings that outbox_adopt has stored, for the table "source". If
--- "source" is not adopted itself, but has taken the name of an adopted table, the function returns the row of that replaced
--- table. Returns NULL if there is neither. outbox_adopt, outbox_end_adoption and outbox_check_adoptions look up adoptions
--- with this function.
+-- Returns the row of outbox_adoptions for the table "source", or NULL if there is none. The row holds the settings that
+-- outbox_adopt has stored. outbox_adopt, outbox_end_adoption and outbox_check_adoptions look up adoptions with this
+-- function.
+--
+-- An application can replace an adopted table with a new table of the same name. The new table has another OID, so it has
+-- no row of its own. If "source" is such a table, the function returns the row of the table that it has replaced.
 CREATE FUNCTION outbox_adoption_of(source regclass) RETURNS outbox_adoptions
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

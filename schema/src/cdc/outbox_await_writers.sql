@@ -1,13 +1,14 @@
--- Locks the tables in "added", in order to wait for the end of the open transactions that have written to them.
--- admin/2_publication.sql and outbox_queue_backlog call it after they have added the tables to a publication, in the same
--- transaction. The locks last until that transaction commits.
+-- Waits until the open transactions that have written to the tables in "added" have ended. To do so, it locks those tables
+-- against writers. admin/2_publication.sql and outbox_queue_backlog call it in the transaction in which they have added the
+-- tables to a publication. The locks last until the caller commits.
 --
--- The wait is needed only before PostgreSQL 14.18, 15.13, 16.9 and 17.5. On those older versions, a slot never decodes a
--- table that joins its publication while a transaction that has written to the table is still open. On newer versions, the
--- function does nothing.
+-- The wait avoids a fault of PostgreSQL before 14.18, 15.13, 16.9 and 17.5. Suppose that a transaction has written to a
+-- table, and is still open when the table joins a slot's publication. On those older versions, the slot then never decodes
+-- that table. On newer versions, the function does nothing.
 --
--- If one table cannot be locked, the function raises and catches an error, which releases its locks on the other tables. It
--- then retries. It fails when the time in the setting outbox.recovery_timeout has passed.
+-- If one table cannot be locked, the function releases its locks on the other tables, so that their writers can continue.
+-- It releases the locks by raising and catching an error. It then starts again with the first table. It fails when the time
+-- in the setting outbox.recovery_timeout has passed.
 CREATE FUNCTION outbox_await_writers(added regclass[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

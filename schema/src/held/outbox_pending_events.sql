@@ -1,13 +1,18 @@
 -- Lists the undelivered events of an outbox in order, without their payloads and headers. outboxctl calls it to show
--- events, and to select the events to correct or discard. The list has two parts:
+-- events, and to select the events to correct or discard. The list has two parts.
 --
--- 1. The events in outbox_held. Such an event is identified by its ID together with its LSN, which is returned as 0 for a
---    fallback row. The event's sequence number, outbox_held.place, cannot identify it, because that number changes when the
---    slot sends ("repeats") the event again.
--- 2. The rows of the outbox table that the polling relay has yet to send. Their LSN is returned as -1. An unpublished row
---    is listed only if it is parked or the outbox is polled, because under CDC an unpublished row may already have been
---    sent. If outbox_correct has changed a parked row's aggregate type, the stored reason for parking refers to the old
---    type, so the reason is shown as "corrected".
+-- The first part is the events in outbox_held, where the CDC relay keeps the events that it cannot send yet. Each of these
+-- events has a sequence number in the column "place". After a restart of the relay, the slot sends ("repeats") the event
+-- again, and the event gets a new sequence number. The list therefore identifies the event by its ID together with its LSN
+-- instead. A fallback row has no LSN, so its LSN is returned as 0.
+--
+-- The second part is the rows of the outbox table that the polling relay has yet to send. Their LSN is returned as -1.
+-- Under CDC, a row whose published_at is NULL may already have been sent. The function therefore lists an unpublished row
+-- only if the row is parked or the outbox is polled. An outbox whose relay is "unknown" counts as polled if the polling
+-- relay's table of parked events has any row.
+--
+-- An operator can change the aggregate type of a parked row with outbox_correct. The stored reason for parking then refers
+-- to the old type, so the second part shows "corrected" in place of that reason.
 CREATE FUNCTION outbox_pending_events(outbox regclass)
 RETURNS TABLE (event_id uuid, lsn bigint, state text, reason text, aggregate_hash bigint, aggregate_type text, topic text)
 LANGUAGE plpgsql STABLE SECURITY DEFINER

@@ -4,7 +4,8 @@
 -- 1. It turns synchronous_commit on for this transaction if the setting is off. The caller commits a Kafka offset after
 --    this transaction, so a crash must not undo the transaction.
 -- 2. It runs an insert of no rows with ON CONFLICT. That statement fails unless the table has the unique key (consumer,
---    message_id) and the caller has the privilege to read the key's columns.
+--    message_id) and the caller has the privilege to read the key's columns. Step 4 needs both. This check reports a
+--    missing key or privilege at once, even if the batch has no duplicates.
 -- 3. It tries a plain insert of all IDs. If that succeeds, there are no duplicates.
 -- 4. If the plain insert violates a unique key, it inserts the IDs again with ON CONFLICT, and returns those that were not
 --    inserted. ON CONFLICT names only the key (consumer, message_id), so a conflict on any other index raises an error.
@@ -13,8 +14,8 @@
 -- index once more, takes a lock and writes a second WAL record. Both inserts are ordered by ID, because two batches that
 -- overlap could deadlock if they inserted in different orders. The migration V5__record.sql gives the same reasons.
 --
--- Little work is lost when the plain insert fails, because it fails early. Duplicates are older than the other messages,
--- and version 7 UUIDs sort by age, so the duplicates are inserted first.
+-- The order by ID has a second benefit. Version 7 UUIDs sort by age, and duplicates are older than the other messages. The
+-- plain insert therefore reaches the duplicates first, and has done little work when it fails.
 --
 -- The function has no search_path of its own, so the name "inbox" refers to the same table as in the caller's own
 -- statements. It runs with the caller's privileges, so a search_path that the caller chooses gives the caller no further

@@ -11,9 +11,9 @@ BEGIN
 END
 $block$;
 
--- Registers the first outbox, and generates its write functions for this server's version of PostgreSQL. It then creates
--- the polling relay's table of parked events, and merges the outbox's standard CHECK constraints into one, which makes
--- writes cheaper.
+-- These statements register the first outbox, generate its write functions for this server's version of PostgreSQL, and
+-- create the polling relay's table of parked events. The last one merges the outbox's standard CHECK constraints into a
+-- single constraint, which makes writes cheaper.
 INSERT INTO outbox_registry (outbox_table, slot_name, publication_name, shards) VALUES ('outbox', 'outbox', 'outbox', 1);
 SELECT outbox_regenerate('outbox'::regclass);
 SELECT outbox_create_polling('outbox'::regclass);

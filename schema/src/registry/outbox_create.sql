@@ -7,11 +7,17 @@
 -- 2. It replaces omitted arguments with the registered values. For a new outbox, the slot and the publication are both
 --    named "outbox" by default, and there is one shard.
 -- 3. It checks the names, and creates the table unless the table exists.
--- 4. It inserts or updates the registry's row. If the slot, the publication or the number of shards changes, the registered
---    relay changes from "cdc" to "unknown". The write functions also stop writing logical decoding messages, because the
---    connector of the new slot has not yet declared whether it reads such messages. Open transactions can still commit
---    messages, so messages_until lets the relay accept them for up to one more day.
+-- 4. It inserts or updates the registry's row.
 -- 5. It generates the write functions. For a new outbox, it also warns about unexpected privileges.
+--
+-- If the slot, the publication or the number of shards changes, the outbox's connector has yet to register for the new
+-- values. Until it does, it is unknown whether that connector reads logical decoding messages. Step 4 therefore also
+-- makes these changes to the registry's row:
+--
+-- - If "relay" is "cdc", it becomes "unknown".
+-- - messages_until becomes a time at most one day ahead. The write functions write logical decoding messages only while
+--   that column is infinity, so they stop writing them. Open transactions can still commit messages, and the relay accepts
+--   the messages that are committed up to the stored time.
 CREATE FUNCTION outbox_create(
   schema_name text, table_name text, slot_name text DEFAULT NULL, publication_name text DEFAULT NULL,
   shards integer DEFAULT NULL
@@ -114,8 +120,8 @@ COMMENT ON FUNCTION outbox_check_names(text, text, text, integer) IS 'Private: p
 -- of this installation, perhaps partitioned or with further columns, or it can be somebody's unrelated table. The function
 -- therefore checks it first:
 --
--- 1. Its owner must be trusted ("one of us"), which means the current user or the owner of the original table. The reason
---    is that the write functions run with the privileges of the table's owner.
+-- 1. Its owner must be the current user or the owner of the original table. The write functions run with the privileges of
+--    the table's owner, so only these two roles are trusted. The function's body calls such a role "one of us".
 -- 2. It must have the first nine columns of the original, which are the standard columns of an outbox. Later columns of the
 --    original are not compared, because the service has added them for its own use.
 -- 3. It must have the original's CHECK constraints whose names begin with "outbox_", and it must be a logged table.

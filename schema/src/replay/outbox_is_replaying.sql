@@ -1,6 +1,7 @@
--- Returns whether an outbox has a running replay, which publishes retained events again. If "row_position" is given, it
--- returns whether that replay has yet to send the row with this value in the column "position". outbox_cleanup calls it, so
--- that it does not delete such rows.
+-- Returns whether an outbox has a running replay. A replay takes events that are still in the outbox table, and publishes
+-- them again. If "row_position" is given, the function instead returns whether the replay has yet to send the row with this
+-- value in the column "position". outbox_cleanup calls the function, so that it does not delete rows that a replay still
+-- needs.
 CREATE FUNCTION outbox_is_replaying(outbox regclass, row_position bigint DEFAULT NULL) RETURNS boolean
 LANGUAGE plpgsql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

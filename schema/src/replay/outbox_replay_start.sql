@@ -1,6 +1,6 @@
--- Starts a replay, which publishes retained events again, and returns the replay's ID. Operators call it, directly or with
--- "outboxctl replay". The function only adds the selected events to outbox_replay_queue. The caller must then call
--- outbox_replay_step repeatedly to send them.
+-- Starts a replay, and returns the replay's ID. A replay takes events that are still in the outbox table, and publishes
+-- them again. Operators call this function, directly or with "outboxctl replay". The function only adds the selected events
+-- to outbox_replay_queue. The caller must then call outbox_replay_step repeatedly to send them.
 --
 -- The arguments from "ids" to "until" select the events, as in outbox_replay_events. "label" is only stored in
 -- outbox_replays. A consumer's inbox normally skips a replayed event as a duplicate. If "for_consumer" names a consumer,

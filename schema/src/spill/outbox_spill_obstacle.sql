@@ -1,6 +1,8 @@
 -- Returns the reason why "outboxctl spill" would refuse to move a slot's events into a table, or NULL if the slot can be
--- spilled. That command and "outboxctl doctor" call it. The last possible reason, outbox_spills.obstacle, is the reason
--- that the connector itself has declared.
+-- spilled. That command and "outboxctl doctor" call it.
+--
+-- The slot's connector can object to spilling, for example because it has settings that spilled events would bypass. The
+-- connector then stores its reason in outbox_spills.obstacle. The function returns that reason if it finds no other.
 CREATE FUNCTION outbox_spill_obstacle(slot text) RETURNS text
 LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -27,7 +27,7 @@ final class FunctionWrites implements PostgresWrites {
       "if the database should have only an outbox table, call oneTable() on the writer's builder instead, as in docs/guides/one-table.md";
 
   /**
-   * Calls the write function with one array per column. The SQL text is the same for any number of
+   * Calls the write function's <em>array form</em>, which is the overload that takes one array per column. The SQL text is the same for any number of
    * events, so that the driver prepares it once.
    *
    * <p>Every parameter is cast to text[], so that PostgreSQL, not the driver, turns text into uuid
@@ -108,10 +108,9 @@ final class FunctionWrites implements PostgresWrites {
   }
 
   /**
-   * Whether the row form can write these events. The row form takes only a single event. It cannot
-   * take a JSON event that names its own topic, because the size of such a payload has to be
-   * measured on the original text. Only the array form can measure that text, since the row form
-   * receives the payload already converted to {@code jsonb}.
+   * Whether the row form can write these events. The row form takes only a single event.
+ *
+ * <p>One kind of single event still needs the array form: an event that has a JSON payload and names its own topic. The write function has to measure the size of such a payload on the original text. The array form receives that text, whereas the row form receives the payload already converted to {@code jsonb}.
    */
   private static boolean fitsRowForm(EventColumns columns) {
     return columns.size() == 1

@@ -34,8 +34,7 @@ record TaskServices(
     @Nullable Parking parking) {
 
   /**
-   * Opens connections to the primary's address. Each connection may reach a different server, for
-   * example after a failover.
+   * Opens connections to the configured address of the PostgreSQL primary. Two connections to that address may reach different servers, for example if a failover happens between them.
    */
   interface Database {
     CdcStore connect() throws SQLException;

@@ -18,12 +18,7 @@ import org.outboxconnect.schema.internal.SchemaPart;
 record MigrationTransaction(SchemaScripts part, int from, int to) {
 
   /**
-   * Limits how long a migration can block writers. This block first locks the outbox tables or the
-   * inbox table in SHARE UPDATE EXCLUSIVE mode, which does not block writers. Taking these locks
-   * waits for a running VACUUM to end, and cancels a running autovacuum. That waiting is therefore
-   * over before the migration blocks the writers of any table. The block then sets a short lock
-   * timeout for the migration itself, because writers queue behind the migration's requests for
-   * stronger locks.
+   * Limits how long a migration can block writers. A migration can need strong locks, and writers queue behind it while it waits for them. This SQL block runs before the migration, and shortens those waits in two steps: <ol> <li>It locks the outbox tables or the inbox table in SHARE UPDATE EXCLUSIVE mode. That request waits for a running VACUUM to end, and cancels a running autovacuum, but does not block writers. The migration therefore never has to wait for a vacuum of these tables while it blocks writers. <li>It sets a short lock timeout for the migration itself. </ol>
    */
   private static final String LIMIT_LOCK_WAITS =
       """

@@ -100,7 +100,7 @@ public record ServerSample(
     return requireNonNull(postgres, "Only PostgreSQL has a WAL position").position();
   }
 
-  /** Whether it is PostgreSQL in recovery. */
+  /** Whether the server is a PostgreSQL server that is in recovery. */
   public boolean isStandby() {
     return postgres != null && postgres.position().standby();
   }
@@ -146,10 +146,8 @@ public record ServerSample(
   }
 
   /**
-   * Assesses whether a standby has usable copies of the outboxes' failover slots, which are the
-   * logical slots that PostgreSQL copies to standbys. The argument is the physical slot through
-   * which that standby replicates. The assessment uses only this sample, which must be from the
-   * primary.
+   * Assesses whether a standby has usable copies of the outboxes' failover slots. A failover slot is a logical slot that PostgreSQL copies to standbys, so that the slot survives a failover. The assessment uses only this sample, which must be from the primary.
+ * @param standby the physical slot through which the standby replicates
    */
   public StandbyCopy copyOn(SlotSample standby) {
     String listed = around.knownSettings().text("synchronized_standby_slots").orElse("");

@@ -39,10 +39,7 @@ public final class ManagedRelay implements SmartLifecycle, DisposableBean {
   }
 
   /**
-   * Starts the relay now, unless it has been started before. This is needed if the application,
-   * while it is still starting, publishes an event that names its topic explicitly. The outbox
-   * accepts only the explicit topics that are registered with it. The relay registers its list of
-   * those topics when it starts, so it has to start before that event is written.
+   * Starts the relay now, unless it has been started before. <p>An event can name its own topic instead of using the topic of its aggregate type. The outbox accepts such an event only if the topic is on a list that is stored in the database. The relay stores its list of topics when it starts. But the application can publish such an event during its own startup, before Spring has started the relay. The starter then calls this method before it writes the event.
    */
   public void startEarly() {
     if (!hasStarted.get() && !hasStarted.getAndSet(true)) {
@@ -52,8 +49,7 @@ public final class ManagedRelay implements SmartLifecycle, DisposableBean {
 
   /**
    * Makes {@link #stop} do nothing, so that the relay runs until this bean is destroyed. {@link
-   * ShutdownOrder} calls this method when the application closes. Spring stops lifecycle beans
-   * before it destroys any bean, but other beans can send events until they are destroyed.
+   * ShutdownOrder} calls this method when the application closes. Spring stops all lifecycle beans before it destroys any bean. Without this method, the relay would therefore stop while other beans can still send events.
    */
   void runUntilDestroyed() {
     isClosing = true;
