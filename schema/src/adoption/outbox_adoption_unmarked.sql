@@ -1,9 +1,12 @@
--- Changes the settings of an adoption so that it does not mark forwarded rows, and reports the reason in a notice. To
--- "mark" a row is to set the adopted table's own column for published rows. outbox_adopt uses this function when it finds
--- that marking is unsafe or fails. The function only returns the changed settings, and does not store them.
+-- Changes the settings of an adoption so that it does not mark forwarded rows, and reports the reason in a notice. An
+-- adopted table can have its own column that shows which rows are published. To "mark" a row is to set that column.
+-- outbox_adopt uses this function when it finds that marking is unsafe or fails. The function only returns the changed
+-- settings, and does not store them.
 --
--- If the adoption finds the unsent events by reading the table (backlog = 'table'), it then lists the forwarded rows in
--- outbox_adoption_rows instead. In the other cases, it keeps no record of the forwarded rows.
+-- The setting "tracking" says how the adoption records its forwarded rows. Its new value depends on the setting "backlog",
+-- which says where the unsent events were when the table was adopted:
+-- - If they were in the table (backlog = 'table'), the adoption lists the forwarded rows in outbox_adoption_rows.
+-- - If the backlog is 'slot' or 'none', the adoption keeps no record of the forwarded rows.
 CREATE FUNCTION outbox_adoption_unmarked(INOUT adoption outbox_adoptions, reason text)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -2,12 +2,14 @@
 -- rows, or when their events have been stored in outbox_held. A flag is a row of outbox_fallback that marks an outbox row
 -- as a fallback row. "lsns", "positions" and "ids" are parallel arrays that identify the flags.
 --
--- 1. The function refuses any table that is not a registered outbox of the function's owner. It runs with that owner's
---    privileges, so the triggers of any other table would get those privileges too.
+-- 1. The function refuses any table that is not a registered outbox of the function's owner. The function runs with its
+--    owner's privileges, and so do the triggers that it fires. Without this check, a caller could pass another table, and
+--    have that table's triggers run with those privileges.
 -- 2. It deletes the flags. It looks up each flag and each outbox row by its key instead of using a join. With a join,
 --    outdated statistics could make the planner read all waiting fallback rows.
--- 3. It deletes the outbox rows of those flags, except for rows that were written in the mode RETAINED. It marks such a row
---    as published instead, unless the row's event is held.
+-- 3. It deletes the outbox rows of those flags, except for rows that were written in the mode RETAINED.
+-- 4. It sets published_at of the RETAINED rows. It skips a row whose event is in outbox_held, because that event has not
+--    reached Kafka yet. outbox_cdc_held_outcomes sets published_at when the held event is delivered.
 --
 -- The function never changes an outbox row that had no flag when it was called.
 CREATE FUNCTION outbox_cdc_delivered(outbox regclass, lsns pg_lsn[], positions bigint[], ids uuid[])

@@ -4,8 +4,9 @@
 -- - keep is the retention period. A partition expires that long after its upper bound.
 -- - slots names the replication slots that must have confirmed all rows of a partition. Pass an empty array if the outbox
 --   has a polling relay.
--- - attempts limits the retries when the table is in use. All partitions share this limit, but each gets at least one
---   attempt. The procedure commits before it sleeps between attempts, so it holds no lock while it sleeps.
+-- - attempts limits how often the procedure tries to drop a partition while other transactions are using the outbox. The
+--   limit is a total for all partitions, but each partition gets at least one attempt. The procedure commits before it
+--   sleeps between attempts, so it holds no lock while it sleeps.
 --
 -- The procedure commits after each step, and PostgreSQL does not allow that in a procedure with a SET clause. It therefore
 -- does not set search_path.

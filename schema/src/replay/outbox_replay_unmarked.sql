@@ -3,13 +3,16 @@
 -- commit, once for each collected row. The first call takes all collected rows of the outbox, and the later calls find
 -- nothing to do.
 --
--- If the slot works, the function sends the rows through the slot. The rows must then be marked as published again:
--- - The housekeeping function outbox_mark_published marks most of them, once the slot has confirmed this commit.
--- - outbox_mark_published never marks a row that is older than the slot, so this function marks those rows itself. A row is
---   older than the slot if its position is at most the result of outbox_baseline.
+-- If the slot works, the function sends the rows through the slot, by deleting and reinserting them. Their published_at
+-- then has to be set again, which is called marking:
+-- - The housekeeping function outbox_mark_published marks most of the rows, once the slot has confirmed this commit.
+-- - outbox_baseline returns a value of the column "position". Rows up to that position may be older than the slot, so
+--   outbox_mark_published never marks them. This function therefore marks those rows itself.
 --
--- If the rows cannot be sent through the slot, the function makes them fallback rows instead. It does not do so while the
--- outbox's kind of relay is "unknown".
+-- If the rows cannot be sent through the slot, the outcome depends on the kind of relay in outbox_registry:
+-- - The kind "unknown" means that no relay has registered, or that Debezium's PostgresConnector reads the outbox. The
+--   function then leaves the rows as they are.
+-- - With any other kind, the function makes the rows fallback rows.
 CREATE FUNCTION outbox_replay_unmarked() RETURNS trigger
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

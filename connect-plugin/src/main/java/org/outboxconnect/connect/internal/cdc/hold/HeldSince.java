@@ -6,22 +6,20 @@ import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
 
 /**
- * What has happened to the held events since the task gave Kafka Connect a record with a certain
- * source offset. Each offset notes the sequence number of the last event that was held by then.
- * Resuming at an offset skips all events before it, including those that were stored in {@code
- * outbox_held} instead of being sent. That is safe only while the database still has those held
- * events, in the right order.
+ * Describes how the table {@code outbox_held} has changed since a source offset was created. The CDC task uses this to decide whether it can resume at that offset.
+ *
+ * <p>A task that resumes at an offset skips all events before the offset. These include the <i>held</i> events, which were stored in {@code outbox_held} instead of being sent. Skipping them is safe only while the table still has them, in the right order.
+ *
+ * <p>Each held event has a sequence number in the table. When the task gives Kafka Connect a record, it notes the sequence number of the last held event in the record's offset. {@link #of} compares that number with the database's latest number.
  */
 public enum HeldSince {
   NOTHING,
 
   /**
    * More events have been held since the offset was created, or different events may have got the
-   * same sequence numbers after a restore of the database. The held events may then be in the wrong
-   * order. When the slot redelivers an event that is already held, that event moves to the end of
-   * the table. Suppose that a {@code Session} (one connection to the slot) began before Connect had
-   * stored the offset. That session may have moved only some of an aggregate's events in this way.
-   * To restore the order, the slot has to redeliver the remaining events too.
+   * same sequence numbers after a restore of the database. The held events may then be in the wrong order, as this example shows: <ol> <li>Events A and B of one aggregate are held. The task creates an offset after B. <li>The task reconnects to the slot before Connect has stored that offset, and so resumes before A. <li>The slot redelivers A. A held event that is redelivered moves to the end of the table, so A moves behind B. <li>The connection ends before the slot has redelivered B. </ol>
+ *
+ * <p>Resuming at the offset would skip B, and leave A behind B. To restore the order, the slot has to redeliver B too.
    */
   APPENDED,
 

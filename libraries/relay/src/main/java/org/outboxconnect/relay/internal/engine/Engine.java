@@ -40,10 +40,9 @@ public final class Engine implements AutoCloseable {
   /**
    * The interval of the periodic rescan, which makes the reads consider all unpublished events
    * again. Normal reads skip <i>held</i> events. These are waiting events that {@link
-   * StoreSession#hold} has moved out of the range of rows that reads examine. The periodic rescan
-   * finds two kinds of held events that the engine would not look for. The first kind became held
-   * during a replay, while it was being queued to be published again. The second kind was moved
-   * there by a manual change in the database.
+   * StoreSession#hold} has moved out of the range of rows that reads examine.
+ *
+ * <p>The engine requests a rescan by itself when it knows that held events can be sent. The periodic rescan finds the held events that the engine would not look for. This can happen in two cases: <ul> <li>An event became held while a <i>replay</i> was queueing it. A replay is an operator's request to publish stored events again. <li>Someone has moved an event out of the examined range by changing the database manually. </ul>
    */
   private static final long RESCAN_NANOS = TimeUnit.HOURS.toNanos(1);
 
@@ -130,7 +129,7 @@ public final class Engine implements AutoCloseable {
 
   /**
    * Returns the {@link Destination}, through which this relay tells the other relays where it sends
-   * events. The host declares the destination before the first poll.
+   * events. The host does that before the first poll, by calling {@link Destination#declare}.
    */
   public Destination destination() {
     return destination;
@@ -175,8 +174,7 @@ public final class Engine implements AutoCloseable {
 
   /**
    * Parks an event at once. The host normally reports a failed send through the message's {@link
-   * Outcomes.Receipt}, and a later poll acts on that report. The host calls this method instead if
-   * it cannot report the failure in that way.
+   * Outcomes.Receipt}, and a later poll acts on that report. The host calls this method instead if it cannot rely on a later poll, as when the event has made the Connect task fail.
    */
   public void park(Outcomes.Receipt receipt, Refusal refusal) throws StoreException {
     dispatch.refused(receipt.event(), receipt.topic(), refusal, Refusal.Consequence.PARK);
@@ -289,8 +287,7 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Marks the acknowledged events as published, after a brief wait for the events in flight.
-   * Refusals are ignored here, because the host may have closed its producer, which makes sends
+   * Ends the engine's work before the host stops. This method waits briefly for the events in flight, and then marks the acknowledged events as published. It discards refusals, because the host may have closed its producer, which makes sends
    * fail through no fault of the events.
    *
    * @param waits whether to wait for the events in flight; false if the producer is known to be

@@ -9,7 +9,7 @@ import software.amazon.awssdk.services.dynamodb.model.ConditionalCheckFailedExce
 import software.amazon.awssdk.services.dynamodb.model.TransactionConflictException;
 
 /**
- * Retries the writes to one table while it is throttled. These writes include those that mark
+ * Retries the writes to one table while DynamoDB throttles that table. These writes include those that mark
  * events as published. The relay waits for them, so it sends events no faster than the table's
  * capacity allows. Thread-safe.
  */
@@ -35,9 +35,7 @@ final class ConditionalWrites {
       } catch (ConditionalCheckFailedException e) {
         return false;
       } catch (TransactionConflictException e) {
-        // Retry a few times, because the conflict can be harmless. When two writers try to store an
-        // event under the same sequence number, the losing transaction briefly locks the item that
-        // the winner has stored.
+        // Retry a few times, because the conflict can be harmless. Each event of an aggregate is stored under its own sequence number. Suppose that two writers both try to use the same number. One transaction stores its event. The other transaction fails, but it briefly locks the stored event, and so can conflict with this write.
         if (++conflicts == MAX_CONFLICTS) {
           throw e;
         }
@@ -51,9 +49,7 @@ final class ConditionalWrites {
       } catch (ApiCallTimeoutException e) {
         if (lastSuccessNanos - start < 0
             || System.nanoTime() - lastSuccessNanos > MAX_STANDSTILL_NANOS) {
-          // Give up, because no other write has succeeded since this write began, or none has
-          // succeeded in the last minute. If other writes do succeed, this write is retried
-          // instead, because the timeout then only means that the SDK's own retries took too long.
+          // While other writes succeed, a timeout only means that the SDK's own retries took too long, so the loop tries again. Here, however, no other write has succeeded since this write began, or none has succeeded in the last minute. So give up.
           throw e;
         }
       }

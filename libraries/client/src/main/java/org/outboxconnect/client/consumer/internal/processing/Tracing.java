@@ -62,8 +62,8 @@ public final class Tracing {
    * once per transaction. If there is no tracer, the wrapper calls the fallback handler {@code
    * otherwise} instead.
    */
-  @SuppressWarnings(
-      "try") // The try block does not use the scope variable, which exists only to be closed.
+  // The try block does not use the scope variable, which exists only to be closed.
+  @SuppressWarnings("try")
   public Settings.Handler wrap(MessageHandler handler, Settings.Handler otherwise) {
     return (connection, records) -> {
       TracerProvider provider = source.get().getTracerProvider();
@@ -116,10 +116,9 @@ public final class Tracing {
   }
 
   private static final class Headers implements TextMapGetter<InboxMessage> {
+    // This method is deprecated, but older versions of OpenTelemetry's API call it.
     @Override
-    @SuppressWarnings(
-        "deprecation") // This method is deprecated, but older versions of OpenTelemetry's API call
-    // it.
+    @SuppressWarnings("deprecation")
     public Iterable<String> keys(InboxMessage message) {
       return message.headers().keySet();
     }
