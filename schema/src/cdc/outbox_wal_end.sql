@@ -1,10 +1,10 @@
--- Returns the current end of the WAL. Callers such as outbox_flag_fallback store this LSN, in order to tell what has
--- already been written from what a slot reads later.
+-- Returns the current end of the WAL. Callers such as outbox_flag_fallback store this LSN as a boundary. Everything that
+-- has already been written lies before the boundary, and later changes that a slot reads lie after it.
 --
 -- If wal_level is not logical, the function returns the LSN of the last checkpoint instead, because
--- pg_current_wal_insert_lsn() then raises an error on Aurora. That LSN is good enough: no logical slot exists at such a
--- wal_level, and changing wal_level takes a restart. The last checkpoint therefore lies after all slots that existed
--- earlier, and before all slots that are created later.
+-- pg_current_wal_insert_lsn() then raises an error on Aurora. The checkpoint's LSN is good enough as a boundary. No logical
+-- slot exists at such a wal_level, and changing wal_level takes a restart. The checkpoint therefore lies after all WAL that
+-- an earlier logical slot has read, and before all WAL that a future logical slot will read.
 CREATE FUNCTION outbox_wal_end() RETURNS pg_lsn
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

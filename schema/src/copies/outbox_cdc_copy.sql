@@ -8,9 +8,9 @@
 -- - contents: the content of the message, or for a row a JSON object with the text of each column.
 --
 -- An event is not copied if its row is still in the outbox, as a RETAINED row is. Nor is it copied if its writer has
--- already stored a safety copy. The LSN of a writer's copy lies between the event's LSN and the commit. The function
--- therefore searches outbox_copies only from the first event's LSN to "end_lsn", an LSN by which all the given events have
--- committed.
+-- already stored a safety copy in outbox_copies. A writer stores its copy with an LSN that lies between the event's LSN and
+-- the commit of the event's transaction. All the given events have committed by the LSN "end_lsn". To find the writers'
+-- copies, the function therefore has to search only from the first event's LSN to "end_lsn".
 CREATE FUNCTION outbox_cdc_copy(
   slot text, publication text, of_outbox bigint, lsns bigint[], micros bigint[], end_lsn bigint, is_message boolean[], contents bytea[])
 RETURNS bigint

@@ -1,10 +1,10 @@
 -- Records in outbox_registry that a polling relay reads an outbox, so that the write functions leave every event in the
--- table. Returns a warning for the relay's log, or NULL. The polling relay calls it when it starts, and then every ten
--- seconds. If the outbox is not in the registry, the function does nothing.
+-- table. Returns a warning for the relay's log, or NULL. The polling relay calls the function when it starts, and then
+-- every ten seconds. "carries_bytes" says whether the relay can publish binary payloads and tombstones. If it is NULL, the
+-- recorded value stays unchanged.
 --
--- If a CDC relay is already registered, the outbox's relay becomes "switching", which means that both kinds of relay have
--- registered. "carries_bytes" says whether the relay can publish binary payloads and tombstones. NULL leaves the recorded
--- value unchanged.
+-- If the outbox is not in the registry, the function does nothing. If a CDC relay is already registered, the function sets
+-- the outbox's kind of relay to "switching", which means that both kinds of relay have registered.
 --
 -- The function also does some maintenance. It runs outbox_prune_polled_flags (see below). If the outbox was already
 -- registered as polled, it also advances the outbox's bookmarks. A bookmark is the stored point at which a repeated scan
@@ -43,8 +43,8 @@ COMMENT ON FUNCTION outbox_polling_register(regclass, boolean) IS
 -- because outbox_polling_register calls it repeatedly. It examines the flags in pages of 1,000, and stops after 300 pages
 -- or after a page without an obsolete flag. The next call continues after the last page that was examined.
 --
--- Several tasks of the polling relay can call the function at the same time. If another task holds the advisory lock, that
--- task is already doing this work, and the function returns at once.
+-- Several tasks of the polling relay can call the function at the same time, so it tries to take an advisory lock for the
+-- outbox. If another task holds the lock, that task is already doing this work, and the function returns at once.
 CREATE FUNCTION outbox_prune_polled_flags(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off

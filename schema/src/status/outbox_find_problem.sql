@@ -10,9 +10,9 @@
 -- 4. Whether the CDC relay's publications include the heartbeat table.
 -- 5. Whether the outbox has missed rows.
 --
--- A problem of step 3 is reported only if the outbox is in use, which means that it has unpublished rows, has a CDC relay
--- or is listed in a publication. The reason is that the migrations always create the table "outbox", even in a database
--- that uses only other outboxes.
+-- The migrations always create the table "outbox", even in a database that uses only other outboxes. An unused outbox needs
+-- no slot and no publication, so a problem of step 3 is reported only if the outbox is in use. An outbox is in use if it
+-- has unpublished rows, has a CDC relay or is listed in a publication.
 CREATE FUNCTION outbox_find_problem(outbox regclass, OUT code text, OUT message text)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -126,12 +126,9 @@ public final class ProducerLink implements AutoCloseable {
   }
 
   /**
-   * Returns a {@link Refusal}, the reason why a record was not published, for the record that
-   * {@code commitRecord} is reporting as not sent. If the send fails on the producer's own thread,
-   * the producer calls interceptors before the callback that leads to {@code commitRecord}, so the
-   * error is already known. If {@code send} itself fails on the task's thread, the producer calls
-   * interceptors after the callback. The returned refusal is then unexplained until {@link #failed}
-   * supplies its error.
+   * Returns the reason why a record was not published. The task calls this method when Connect reports the record to {@code commitRecord} as not sent.
+ *
+ * <p>Connect calls {@code commitRecord} from the send's callback, but does not pass the error. The error arrives separately, when the producer's interceptor calls {@link #failed}. The order of the two calls depends on the thread: <ul><li>On the producer's own thread, the record has failed after {@code send} had accepted it. The producer calls the interceptor before the callback, so the error is already known. <li>On the task's thread, the record has failed during the call of {@code send}. The producer calls the interceptor after the callback, so the error is not known yet. This method returns an <i>unexplained</i> {@link Refusal}, to which {@link #failed} adds the error later.</ul>
    */
   Refusal takeRefusal(boolean isTaskThread) {
     if (!isTaskThread) {
@@ -146,16 +143,14 @@ public final class ProducerLink implements AutoCloseable {
   }
 
   /**
-   * Stops waiting for the error of an unexplained refusal. The errors of a new batch do not explain
-   * records that were dropped earlier.
+   * Stops waiting for the error of an unexplained refusal (see {@link #takeRefusal}). If the refusal is still unexplained when a new batch begins, its record was dropped without an error. An error of the new batch must not be mistaken for the cause.
    */
   void batchBegins() {
     unexplained = null;
   }
 
   /**
-   * Returns the <i>unreported</i> error: a send error for which Connect has not called {@code
-   * commitRecord}, because Connect fails the task for that error instead.
+   * Returns the <i>unreported</i> error as a refusal. After a send error, Connect either reports the record to {@code commitRecord} or fails the task. An error is unreported if Connect has not called {@code commitRecord} for it, so it is the error for which Connect fails the task.
    */
   Refusal fatal() {
     return Refusal.of(unreported);

@@ -42,7 +42,7 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
   /**
    * The item at the end of {@code topics} that marks a <i>standing</i> request. A standing request
    * is repeated until the restarted tasks answer that they have started (see {@link
-   * RestartAnswer}). Earlier releases pass this item on, and ignore it.
+   * RestartAnswer}). Earlier releases ignore this item, but keep it when they pass the request on.
    */
   private static final String STANDS = ",until-answered";
 
@@ -85,9 +85,7 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
   }
 
   /**
-   * Whether the request is repeated until it is answered. That is false for a request from a task
-   * of release 0.7.0. The successor of such a task probably runs release 0.7.0 too, and tasks of
-   * that release do not send answers.
+   * Whether the request is repeated until it is answered. That is false for a request from a task of release 0.7.0, because such a request would probably never be answered. The successor probably runs release 0.7.0 too, and tasks of that release do not send answers.
    */
   boolean stands() {
     return topics.endsWith(STANDS);

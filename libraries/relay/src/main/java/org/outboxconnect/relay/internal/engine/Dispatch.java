@@ -76,10 +76,9 @@ final class Dispatch {
   }
 
   /**
-   * Tests whether a parked row passes the connector's SMTs and converters, if there are any. The
-   * row is not sent to Kafka, so this test is unrelated to the probes that {@link #send} takes. A
-   * row that has become invalid counts as passing. The row is then retried, and {@link #send} parks
-   * it again, with the violated rule as the reason.
+   * Tests whether a parked row passes the connector's SMTs and converters, if there are any. The relay retries the parked event only after the row has passed. The test does not send the row to Kafka. It is unrelated to the parameter {@code probes} of {@link #send}, whose events are really sent.
+ *
+ * <p>If the row has become invalid since it was parked, this method skips the test and reports that the row has passed. The relay then retries the row, and {@link #send} parks it again, with the violated rule as the reason.
    */
   CompletableFuture<Boolean> probe(EventRow row) {
     boolean isValid =
@@ -147,8 +146,7 @@ final class Dispatch {
   }
 
   /**
-   * Acts on the acknowledgements, discards the refusals, and returns how many outcomes have
-   * arrived.
+   * Acts on the acknowledgements, discards the refusals, and returns how many outcomes have arrived. The engine calls this method when it finishes. The producer may already be closed at that time, which makes sends fail through no fault of their events.
    */
   int settleAcknowledged(long maxMillis) throws InterruptedException {
     List<Outcomes.Outcome> taken = outcomes.take(maxMillis);
@@ -214,8 +212,7 @@ final class Dispatch {
   }
 
   /**
-   * Removes all events from the sender's queue without sending them. Normal reads may skip events
-   * that have been read before, so it takes a rescan to read these events again.
+   * Removes all events from the sender's queue without sending them. A normal read of the outbox may skip events that have been read before. To get the removed events again, the caller has to request a rescan, which makes the next reads consider all unpublished events.
    */
   void withdrawAll() {
     withdraw(event -> true);
