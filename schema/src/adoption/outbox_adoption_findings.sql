@@ -1,17 +1,21 @@
--- Examines an application's table whose inserts outbox_adopt forwards, or is about to forward, to an outbox. Returns one
--- row for each problem that makes this adoption unsafe, or that the operator has to answer with another argument of
--- outbox_adopt. outbox_adopt uses these findings to refuse an adoption, and outbox_check_adoptions reports them. If
--- reads_rows is false, the function examines only the table's definition, and not its rows.
+-- Examines an application's table that outbox_adopt has adopted, or is about to adopt. A trigger forwards the inserts of an
+-- adopted table to an outbox. The function returns one row for each problem that makes the adoption unsafe, and for each
+-- doubt that the operator has to resolve by passing a further argument to outbox_adopt.
+--
+-- outbox_adopt uses these findings to refuse an adoption, and outbox_check_adoptions reports them. If reads_rows is false,
+-- the function examines only the table's definition, and not its rows.
 --
 -- The result column "rule" names the kind of problem:
--- - bypass: inserts can miss the trigger that forwards them.
+-- - bypass: rows can be inserted without firing the trigger, and so would not be forwarded.
 -- - id: the table's IDs may not be unique.
--- - waiting: a column, such as a status, may decide which rows still have to be sent.
--- - order: the order in which the existing rows have to be sent is in doubt.
--- - schedule: a column may delay events, but a forwarded event is sent at once.
--- - waiting-index: forwarded rows would stay in a unique index that is meant for unsent rows, and would conflict with later
---   inserts.
--- - updates: a unique index lets a writer update an existing row (an upsert) instead of inserting a new event.
+-- - waiting: a column, such as a status, may decide which of the existing rows still have to be sent. The operator has to
+--   give the condition that selects those rows.
+-- - order: it is unclear in which order the existing rows have to be sent. The operator has to name the columns to sort by.
+-- - schedule: a column may hold a later time at which the event is to be sent, but a forwarded event is sent at once.
+-- - waiting-index: the table has a unique index that is meant to cover only unsent rows. Forwarded rows would stay in that
+--   index, and later inserts would conflict with them.
+-- - updates: a unique index lets a writer update an existing row (an upsert) instead of inserting a new event. The operator
+--   has to say whether updates are to be sent too.
 CREATE FUNCTION outbox_adoption_findings(adoption outbox_adoptions, reads_rows boolean) RETURNS TABLE (rule text, problem text, hint text)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -79,9 +83,10 @@ COMMENT ON FUNCTION outbox_adoption_findings(outbox_adoptions, boolean) IS
 -- Guesses, for outbox_adoption_findings, which columns may decide the order in which a table's rows have to be sent. It
 -- considers only the "other" columns, which are those that do not supply a field of the event. A column is a candidate in
 -- these cases:
--- - The database fills it from a sequence or with a transaction ID. These columns are returned first.
--- - It is a number with a name such as "seq" or "version".
--- - It is a date or time that is NOT NULL or has a default, and the adoption has no column to order by yet.
+-- - The database fills the column from a sequence or with a transaction ID. These columns are returned first.
+-- - The column is a number with a name such as "seq" or "version".
+-- - The column is a date or time that is NOT NULL or has a default. This case applies only if the adoption has nothing else
+--   to sort by: no argument order_by, no column with the creation time, and no numeric ID.
 CREATE FUNCTION outbox_adoption_order_columns(adoption outbox_adoptions) RETURNS SETOF text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,9 +1,10 @@
 -- Checks whether a slot would deliver a row that is inserted into the table "outbox" now. It returns NULL if so, and
 -- otherwise a code such as slot_missing, which outbox_shard_obstacle turns into a message. "filter" is the row filter that
 -- the publication of a shard must have, or NULL for an outbox without shards. The functions for the connector, for spilling
--- and for recovery call it.
+-- and for recovery call this function.
 --
--- The check is the same on every server version, so the generated write functions that use it remain safe after pg_upgrade.
+-- The check has the same source code on every server version, and adapts to the version when it runs. The generated write
+-- functions that use the check therefore remain safe after pg_upgrade.
 CREATE FUNCTION outbox_slot_check(outbox regclass, slot text, publication text, filter text) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -20,12 +21,14 @@ COMMENT ON FUNCTION outbox_slot_check(regclass, text, text, text) IS
 -- while the WAL that the slot needs is within the limit max_slot_wal_keep_size. The write functions call this function
 -- directly. They cache a successful check, and call the function again when the cached result has expired.
 --
--- The fault slot_unproven applies only up to PostgreSQL 17, where decoding fails at any change that was written while the
--- publication did not exist. It means that the slot may be older than the publication, and that nothing has shown the slot
--- to be decodable.
+-- Up to PostgreSQL 17, decoding fails at any change that was written while the publication did not exist. A slot that is
+-- older than its publication can contain such a change. On those versions, the function therefore reports the fault
+-- slot_unproven if the slot may be older than the publication. It does not report that fault if outbox_slots.decodable_with
+-- records that the slot can be decoded with this publication.
 --
--- The query reads the columns prqual and prattrs of pg_publication_rel, which PostgreSQL 14 lacks. The subquery postgres_14
--- therefore supplies a row with NULL columns of the same names. On PostgreSQL 14, the names resolve to that row.
+-- The query reads the columns prqual and prattrs of pg_publication_rel. PostgreSQL 14 does not have these columns. The
+-- subquery postgres_14 therefore supplies a row with NULL columns of the same names. On PostgreSQL 14, the names resolve to
+-- that row.
 --
 -- The function has no SET clause, so that PostgreSQL inlines it into the caller's query and plans it with the caller's
 -- constants. It is safe without its own search_path, because every caller sets a fixed search_path, and only the function's

@@ -1,11 +1,18 @@
--- Records that the rule for when writers store safety copies has changed, by setting outbox_copying.enabled_at to the
--- current time. outbox_set_copy_after calls it when the delay before copying changes. outbox_note_acknowledged calls it
--- when the connector declares a different healthy_age, from which the default delay is derived.
+-- Records that the rule for storing safety copies has changed, by setting outbox_copying.enabled_at to the current time. If
+-- the slot is lost, only the events that were written after enabled_at are assumed to have copies.
 --
--- The function also lists the transactions that are open, because they can have written events without copies. enabled_at
--- is the time from which the new rule counts, so outbox_beat keeps moving it forward until the listed transactions have
--- ended. The list is kept in the unlogged table outbox_bookmarks. A crash empties that table, but that is harmless, because
--- a crash also ends the transactions.
+-- The rule is that writers store copies once Kafka has acknowledged nothing for a certain delay. Two functions call this
+-- one:
+-- - outbox_set_copy_after calls it when an operator changes the delay.
+-- - outbox_note_acknowledged calls it when the connector reports a different healthy_age. That value is how old Kafka's
+--   last recorded acknowledgment can get while the connector is healthy. The default delay is derived from it.
+--
+-- A transaction that is open when the rule changes can have written events without copies. This function therefore also
+-- stores a list of the open transactions. Until all of them have ended, the heartbeat function outbox_beat keeps moving
+-- enabled_at forward.
+--
+-- The list is stored in the unlogged table outbox_bookmarks. A crash empties that table, but that is harmless, because a
+-- crash also ends the transactions.
 CREATE FUNCTION outbox_note_new_rule(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,9 @@
 -- Drops the empty daily partitions of the inbox whose day ended at least 24 hours ago. A scheduled job should call it
 -- daily. If other transactions are using the inbox, the procedure retries after half a second. It commits before it sleeps,
--- so it holds no lock meanwhile. "attempts" limits the failed attempts for all partitions together, but every partition is
--- tried at least once.
+-- so it holds no lock meanwhile.
+--
+-- "attempts" limits the number of failed attempts, counted over all partitions together. Once that limit is reached, each
+-- remaining partition is still tried once.
 CREATE PROCEDURE inbox_drop_partitions(attempts integer DEFAULT 20)
 LANGUAGE plpgsql
 AS $procedure$
@@ -38,8 +40,8 @@ COMMENT ON PROCEDURE inbox_drop_partitions(integer) IS
 -- dropped the partition, and otherwise the reason why it kept the partition.
 --
 -- Dropping needs an exclusive lock on the inbox, and all consumers queue behind a request for that lock. The function
--- therefore waits at most 100 ms for a lock. It does not even request the lock if a transaction that is older than a second
--- uses the inbox, because such a transaction may run for much longer.
+-- therefore waits at most 100 ms for a lock. A transaction that is already older than a second may run for much longer. If
+-- such a transaction uses the inbox, the function does not even request the lock.
 CREATE FUNCTION inbox_drop_partition(candidate regclass) RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET lock_timeout = '100ms'

@@ -1,10 +1,11 @@
 -- Deletes a batch of the inbox rows that are older than "keep", and returns their number. Housekeeping jobs call it.
--- inbox_prune_until does the work. That function also deletes the dead letters (rows of inbox_parked) of messages that have
--- been applied.
+-- inbox_prune_until does the work. That function also deletes a dead letter (a row of inbox_parked) if the same message has
+-- been applied, for example from a duplicate record.
 --
--- The function checks that the cutoff, now() - keep, is in the past. It would not be enough to check that "keep" itself is
--- positive. The interval '1 month -29 days' is positive, but gives a cutoff in the future if the month that is subtracted
--- is a February.
+-- inbox_prune checks that the cutoff, now() - keep, is in the past. It would not be enough to check that "keep" itself is
+-- positive. PostgreSQL treats the interval '1 month -29 days' as positive, because it compares intervals as if a month had
+-- 30 days. Suppose that it is March 15, and that February had 28 days. Subtracting the interval goes back to February 15,
+-- and then 29 days forward. The cutoff is March 16, which is in the future.
 CREATE FUNCTION inbox_prune(keep interval, batch integer DEFAULT 10000) RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, inbox_home, pg_temp

@@ -1,6 +1,7 @@
--- Stops vacuum from truncating the empty pages at the end of the table "kept". Truncation takes an exclusive lock, and to
--- replay that lock, a standby cancels queries such as those of pg_dump. The installation script and migrations call the
--- function, as do the functions that create a partition or a table of parked events.
+-- Stops vacuum from truncating the empty pages at the end of the table "kept". Truncation takes an exclusive lock on the
+-- table. A standby has to take the same lock when it applies the WAL, and cancels the queries that are in its way, such as
+-- those of pg_dump. The installation script and migrations call this function, as do the functions that create a partition
+-- or a table of parked events.
 --
 -- The function sets vacuum_truncate = off on the table, its partitions, its table of parked events, and their TOAST tables.
 -- If one of those tables already has the option vacuum_truncate, its value is kept.
@@ -8,8 +9,8 @@
 -- A TOAST table inherits the autovacuum settings of its main table only while the TOAST table has no options of its own.
 -- When the function gives a TOAST table its first option, it therefore also copies those settings to the TOAST table.
 --
--- The lock that this function takes blocks neither readers nor writers. The lock_timeout is long enough for PostgreSQL to
--- cancel an autovacuum that holds a conflicting lock.
+-- Setting these options takes a lock that blocks neither readers nor writers, but that conflicts with an autovacuum of the
+-- table. The function's lock_timeout is long enough for PostgreSQL to cancel such an autovacuum.
 CREATE FUNCTION outbox_keep_pages(kept regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -3,8 +3,10 @@
 -- recovery/retire_slot.sql call it before they read a slot to its end, because a slot shows a transaction's changes only
 -- after the commit. The argument "slot" is used only in the error message.
 --
--- The function waits in two rounds, because a transaction that runs PREPARE TRANSACTION during the first round seems to
--- have ended. The second round finds it as a prepared transaction.
+-- The function waits in two rounds. Each round lists the open and the prepared transactions, and waits until the listed
+-- ones have ended. Suppose that a listed transaction runs PREPARE TRANSACTION during the first round. The transaction then
+-- leaves its session and seems to have ended, although it can still commit. The second round lists it as a prepared
+-- transaction, and waits for it.
 CREATE FUNCTION outbox_await_transactions(slot text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

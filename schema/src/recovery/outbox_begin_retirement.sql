@@ -1,14 +1,15 @@
 -- Starts to retire a slot. To retire a slot means to move its undelivered events into the outbox tables, and then to drop
 -- the slot. The script recovery/retire_slot.sql calls this function first, so that writers leave their new events in the
--- outbox tables.
+-- outbox tables. The function takes these steps:
 --
 -- 1. It fails if the slot cannot be read, because the slot then has to be repaired first.
--- 2. It records a possible gap if the slot is missing, or if the slot was recreated or advanced past WAL that the connector
---    had not read. The evidence of such an earlier gap disappears when the slot is retired, so the gap has to be recorded
---    here.
--- 3. For each outbox of the slot, it stores the last value of the sequence for the column "position" in
---    outbox_registry.retired_after. It then regenerates the outbox's write functions, which keep every row while
---    retired_after is set.
+-- 2. It checks whether events may already have been lost. That is the case if the slot is missing, or if the slot was
+--    recreated or advanced past WAL that the connector had not read. Retiring the slot removes the evidence of such a loss,
+--    so the function records a possible gap at this point.
+-- 3. It sets outbox_registry.retired_after for each outbox of the slot. The value is the last one that the sequence of the
+--    outbox's column "position" has handed out, and so marks where the retirement began.
+-- 4. It regenerates the write functions of those outboxes. While retired_after is set, the write functions leave every
+--    event in the outbox table.
 CREATE FUNCTION outbox_begin_retirement(slot text, publication text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,10 +1,11 @@
--- Stores an invalid event in outbox_quarantined, and returns whether it did. The CDC connector calls it if the event's
--- record for the quarantine topic cannot hold the whole event. "table_name" is the outbox as schema.table, and "event" is a
--- JSON object with the texts of the event's columns.
+-- Stores an invalid event in the table outbox_quarantined, and returns whether it did. The CDC connector sends a record for
+-- such an event to the quarantine topic. If that record cannot hold the whole event, the connector calls this function.
+-- "table_name" is the outbox as schema.table, and "event" is a JSON object with the texts of the event's columns.
 --
--- If "if_registered" is true, the event is stored only if its table is in this schema's registry. A database can have
--- several schemas with their own registries. The connector tries each of them, and passes false for the last, so that the
--- event is stored in any case.
+-- If "if_registered" is true, the event is stored only if its outbox is in this schema's registry. A database can have
+-- several schemas, each with its own registry and its own copy of this function. The connector calls the function in one
+-- schema after another, until one call stores the event. For the last schema, it passes if_registered = false, so that the
+-- event is stored even if no registry lists the outbox.
 CREATE FUNCTION outbox_cdc_keep_quarantined(table_name text, event_id uuid, event jsonb, if_registered boolean) RETURNS boolean
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

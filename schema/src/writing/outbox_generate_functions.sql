@@ -7,11 +7,13 @@
 --    form, which writes several.
 -- 3. Create the trigger that publishes a row again when its published_at is set to NULL.
 -- 4. Create the wrappers, such as <table>_write_bytes. They write a binary payload, a tombstone (a record with a null
---    value), or an event for an explicit topic, which is a topic that the writer names.
+--    value), or an event for a topic that the writer names.
 -- 5. Create overloads of the row form that take the aggregate ID as a bigint or a uuid.
--- 6. Create an overload of the array form that takes the event IDs as text[]. It takes its other arrays as varchar[]
---    instead of text[]. A call that passes text[] arrays and leaves only the IDs untyped therefore still resolves to the
---    form with uuid[].
+-- 6. Create an overload of the array form that takes the event IDs as text[] instead of uuid[].
+--
+-- The overload of step 6 takes its other arrays as varchar[], whereas the original array form takes them as text[]. Suppose
+-- that a call passes the IDs without a type, and the other arrays as text[]. If the overload also took text[], both
+-- functions would fit that call equally well. With varchar[], the original fits better, so PostgreSQL still chooses it.
 CREATE FUNCTION outbox_generate_functions(entry outbox_registry) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -77,15 +79,17 @@ $function$;
 COMMENT ON FUNCTION outbox_generate_functions(outbox_registry) IS 'Private: part of outbox_regenerate.';
 
 -- Changes an outbox's constraints on the headers and the payload's size, so that they allow binary payloads and tombstones.
--- outbox_generate_functions calls this function. It edits the existing conditions, so a size limit that the user has
--- changed is kept. The new constraints are added as NOT VALID only to avoid a scan of the table, since every existing row
--- meets them.
+-- outbox_generate_functions calls this function. The function edits the existing conditions, so a size limit that the user
+-- has changed is kept. Every existing row meets the relaxed conditions. The new constraints are therefore added as NOT
+-- VALID, which avoids a needless scan of the table.
 --
--- The function takes two locks, one after the other:
+-- ALTER TABLE needs an exclusive lock, and writers queue behind a request for that lock. To keep their wait short, the
+-- function takes two locks, one after the other:
 --
--- 1. SHARE UPDATE EXCLUSIVE blocks no writer, even while the request waits. The request makes PostgreSQL cancel an
---    autovacuum of the table.
--- 2. ALTER TABLE then requests an exclusive lock. Writers do queue behind that request, so it times out after 200 ms.
+-- 1. It first requests SHARE UPDATE EXCLUSIVE. If an autovacuum of the table is running, this request waits until
+--    PostgreSQL has canceled the autovacuum. Neither the request nor the lock blocks writers.
+-- 2. ALTER TABLE then requests the exclusive lock, and no autovacuum can delay it. This request does block writers, so it
+--    times out after 200 ms.
 CREATE FUNCTION outbox_relax_constraints(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -116,18 +120,19 @@ $function$;
 COMMENT ON FUNCTION outbox_relax_constraints(regclass) IS 'Private: part of outbox_regenerate.';
 
 -- Creates or replaces the wrapper <table><mode><suffix>, such as <table>_write_bytes, which calls the write function
--- <table><mode> for one event. A new wrapper is given the owner and the privileges of the function that it calls.
+-- <table><mode> for one event. A new wrapper is given the owner and the privileges of that write function.
 -- outbox_generate_functions calls outbox_create_wrapper.
 --
 -- - parameters lists the wrapper's parameters that follow aggregate_type, aggregate_id and event_type.
 -- - arguments lists the two expressions that the wrapper passes as the payload and the headers.
 -- - purpose becomes the beginning of the wrapper's COMMENT.
 --
--- No wrapper is created if the function to be called is missing, or if the wrapper's name is too long or taken. The name is
--- taken if a function with that name has another owner, or lacks made_here, the line that identifies a generated function.
+-- The source of each generated wrapper begins with the comment line in the constant made_here. No wrapper is created if the
+-- write function is missing, or if the wrapper's name is too long or taken. The name is taken if an existing function with
+-- that name does not begin with that line, or does not have the same owner as the write function.
 --
--- As in outbox_create_writer, a function that would not change is not replaced. A relay also runs this code, and a
--- PostgreSQL event trigger may refuse DDL from the relay's role.
+-- A wrapper that would not change is not replaced. This avoids needless DDL, because a relay also runs this code, and a
+-- PostgreSQL event trigger may refuse DDL from the relay's role. outbox_create_writer follows the same rule.
 CREATE FUNCTION outbox_create_wrapper(outbox regclass, mode text, suffix text, parameters text, arguments text, purpose text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,10 +1,10 @@
 -- Raises the error that PostgreSQL raises for a NULL in a NOT NULL column, with the same fields, but without the event's
--- content. The write function <table>_emit needs this function because it writes a logical decoding message, which
--- PostgreSQL does not check against the table's constraints.
+-- content. The write function <table>_emit writes a logical decoding message, which PostgreSQL does not check against the
+-- table's constraints. <table>_emit therefore checks the event itself, and uses this function to raise the error.
 --
--- <table>_emit calls this function as an argument of coalesce, whose last argument writes the message. For a valid event,
--- it passes NULL as null_column. This function is STRICT, so PostgreSQL then returns NULL without running it, and coalesce
--- goes on to its next argument. The result type is pg_lsn only to match that last argument.
+-- The call of this function is an argument of coalesce, and the last argument of coalesce writes the message. For a valid
+-- event, <table>_emit passes NULL as null_column. This function is STRICT, so PostgreSQL then returns NULL without running
+-- it, and coalesce goes on to its next argument. The result type is pg_lsn only because the last argument has that type.
 CREATE FUNCTION outbox_refuse_null(schema_name text, table_name text, null_column text) RETURNS pg_lsn
 LANGUAGE plpgsql STRICT
 SET search_path = pg_catalog, pg_temp

@@ -59,8 +59,7 @@ final class PollingConfig extends RelaySettings {
   }
 
   /**
-   * Returns the errors of settings that do not fit together, by key. PostgreSQL needs the keys for
-   * the host, the database name and the user, and any other database needs a URL. The setting
+   * Checks that the settings fit together, and returns an error message for each key that does not fit. PostgreSQL needs the settings for the host, the database name and the user. Any other database needs {@code database.url} instead. The setting
    * {@code explicit.topics}, which lets events name their own topics, needs {@link
    * OutboxConverter}.
    */
@@ -105,7 +104,7 @@ final class PollingConfig extends RelaySettings {
     return errors;
   }
 
-  /** Whether the database is not PostgreSQL. */
+  /** Whether {@code database.url} is set, which means that the database is not PostgreSQL. */
   boolean hasUrl() {
     return getPassword(DatabaseSettings.URL_CONFIG) != null;
   }
@@ -166,9 +165,7 @@ final class PollingConfig extends RelaySettings {
   /**
    * Creates the {@link OutboxStore} for PostgreSQL. This method does not connect to the database.
    *
-   * @param checkInterval how often the relay checks that the outbox table is usable. At the same
-   *     interval, the relay searches the whole table for unpublished events, whereas its other
-   *     queries continue from the last position read.
+   * @param checkInterval how often the relay checks that the outbox table is usable. At the same interval, the relay searches the whole table for unpublished events. Between these searches, each query for events continues from the last position that was read.
    */
   PostgresStore store(Reports reports, Duration checkInterval) {
     return new PostgresStore(

@@ -4,9 +4,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.internal.event.EventFault;
 
 /**
- * PostgreSQL or Kafka could never accept the event, or its payload cannot be serialized to JSON.
- * The call sent nothing to the server, including the other events of the same list, so the caller's
- * transaction is unchanged.
+ * Thrown for an event that PostgreSQL or Kafka could never accept, or whose payload cannot be serialized to JSON. The call has sent nothing to the database, so the caller's transaction is unchanged. If the call was given a list of events, none of them was sent.
  */
 public final class InvalidEventException extends OutboxException {
 

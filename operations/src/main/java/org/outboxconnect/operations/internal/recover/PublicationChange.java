@@ -18,9 +18,9 @@ import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.internal.OutboxProblem;
 
 /**
- * Replaces a publication whose name no connector can use, such as a name with capitals. Simply
- * renaming the publication would lose the events in the slot, because PostgreSQL decodes each
- * change with the publication names that applied when the change was written. This class therefore
+ * Replaces a publication whose name no connector can use, such as a name with capitals.
+ *
+ * <p>PostgreSQL decodes each change with the publication names that applied when the change was written. After a simple rename, a connector would ask for the new name, which did not exist when the events in the slot were written. Those events would be lost. This class therefore
  * first copies the slot's undelivered events into the outbox table and drops the slot. It then
  * creates a publication with the new name.
  */
@@ -75,10 +75,7 @@ final class PublicationChange {
   }
 
   /**
-   * Rejects the option {@code --publication} of {@code outboxctl recover}. This method is called
-   * when all publication names are usable, so that there is nothing to replace. It still accepts
-   * the option if an outbox already has the given name, so that the user can repeat an interrupted
-   * command.
+   * Rejects the option {@code --publication} of {@code outboxctl recover} when all publication names are usable, and there is therefore nothing to replace. As an exception, the option is accepted if an outbox already uses the publication that the option names. That lets the user repeat a command that was interrupted after it had replaced the publication.
    */
   private void requireUnchanged(List<Diagnosis> diagnoses) {
     if (newName != null

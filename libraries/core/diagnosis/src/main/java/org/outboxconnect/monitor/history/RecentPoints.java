@@ -53,8 +53,7 @@ final class RecentPoints {
   }
 
   /**
-   * Tells whether a distance is growing. It is growing if each of its values in the last {@code
-   * time} exceeds each of its values in the equally long period before. Whole periods are compared
+   * Tells whether a distance is growing. This method compares the most recent period of length {@code time} with the equally long period before it. The distance is growing if its lowest value in the recent period exceeds its highest value in the earlier period. Whole periods are compared
    * because the distances of a healthy slot rise and fall in a sawtooth, so two points alone show
    * no trend.
    */
@@ -73,10 +72,9 @@ final class RecentPoints {
 
   /**
    * Returns how long logical decoding has been spilling changes to temporary files, or streaming
-   * them, without completing a transaction. Only the points after the last decoded transaction are
-   * considered. The time starts at the first of these points that shows more spilled bytes than its
-   * predecessor, and is zero if there is no such point. The time before that point does not count,
-   * because the server may have been idle.
+   * them, without completing a transaction.
+ *
+ * <p>This method considers only the points since the number of decoded transactions last changed. Among them, it finds the first point that shows more spilled bytes than its predecessor. The result is the time from that point to the newest point, or zero if there is no such point. The time before the spilled bytes first grew does not count, because the server may have been idle then.
    */
   Duration spilling() {
     SlotPoint before = null;
