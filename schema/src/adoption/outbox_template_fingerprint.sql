@@ -1,10 +1,14 @@
--- Returns the SQL expression that computes the fingerprint of a row of an adopted table (see outbox_adopt). The row must
--- have the alias "new". A fingerprint is an array of three hashes. The first covers the aggregate ID and the event type,
--- the second covers the creation time, and the third covers the payload.
+-- Returns the SQL expression that computes the fingerprint of a row of an adopted table (see outbox_adopt). The expression
+-- refers to the row by the alias "new". A fingerprint is an array of three hashes. The first covers the aggregate ID and
+-- the event type, the second covers the creation time, and the third covers the payload.
 --
--- A fingerprint tells two events apart if the application has reused a row's ID. The forwarding trigger and
--- outbox_list_adopted store it in outbox_adoption_rows, the list of forwarded rows. outbox_template_unsent compares rows
--- with that list. outbox_template_mapping can include the fingerprint in the UUID that it derives for an event.
+-- An application may delete a row and reuse its ID for a new event. The fingerprint tells the two events apart, and is used
+-- in two ways:
+-- - The table outbox_adoption_rows lists the rows that have been forwarded to the outbox. The adopted table's trigger and
+--   outbox_list_adopted store each row's fingerprint in that list. outbox_template_unsent compares a row with the stored
+--   fingerprint, so that a new event with a reused ID does not count as already forwarded.
+-- - outbox_template_mapping can include the fingerprint when it derives an event's UUID from the row's ID, so that the two
+--   events get different UUIDs.
 CREATE FUNCTION outbox_template_fingerprint(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

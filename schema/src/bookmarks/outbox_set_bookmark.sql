@@ -1,13 +1,22 @@
--- Stores a bookmark, which is the point (new_start) at which a repeated scan can start. The functions that maintain
--- bookmarks call it. of_subject names the kind of scan, and of_scope names the outbox, shard or slot.
+-- Stores a bookmark, which is the point at which a repeated scan of a table can start. Starting there saves the scan from
+-- stepping over the dead index entries that delivered events have left. The functions that maintain bookmarks call this
+-- function. new_start is the point to store, of_subject names the kind of scan, and of_scope names the outbox, shard or
+-- slot.
 --
--- current_basis is a value that changes whenever rows may have been added before the bookmark. The bookmark is valid only
--- as long as that value stays the same. The caller must read the basis before it runs the scan that finds new_start. If a
--- row is added during the scan, the stored basis is then already outdated, so the bookmark cannot hide that row.
+-- A scan that starts at the bookmark would miss a row that was later added before that point. Each bookmark is therefore
+-- stored with a "basis" (current_basis), which is a value that changes whenever such a row may have been added. Readers
+-- ignore the bookmark once the basis has changed.
 --
--- A bookmark expires after some minutes (see outbox_bookmark). If "renews" is true, its lifetime starts again. If "renews"
--- is false, a valid bookmark keeps its time of expiry, and is written only if it has moved. Each write leaves an old
--- version of the row, which VACUUM cannot remove while a long-lived snapshot exists.
+-- The caller must read the basis first, and then run the scan that finds new_start. Suppose that a row is added before
+-- new_start during that scan. The basis that the caller has read is then already outdated, so readers ignore the bookmark
+-- and do not miss the row.
+--
+-- A bookmark also expires after some minutes (see outbox_bookmark). The argument "renews" decides what happens to an
+-- existing bookmark that has the same basis and has not expired:
+-- - If "renews" is true, the bookmark's lifetime starts again.
+-- - If "renews" is false, the bookmark keeps its time of expiry, and the function writes it only if new_start differs from
+--   the stored point. Needless writes are avoided because each write leaves an old version of the row, which VACUUM cannot
+--   remove while a long-lived snapshot exists.
 CREATE FUNCTION outbox_set_bookmark(of_subject text, of_scope text, current_basis text, new_start numeric, renews boolean) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

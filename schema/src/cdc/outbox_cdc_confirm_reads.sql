@@ -5,9 +5,10 @@
 -- "outboxes" and "read_lsns" are parallel arrays. They give, for each outbox, the LSN of the newest row or probe that has
 -- arrived through the slot.
 --
--- outbox_reads.lost_lsn is the LSN at which a probe was reported as lost. The function clears it once a later row has
--- arrived. It also clears a lost_lsn that lies beyond the end of the WAL, because such an LSN comes from another server or
--- timeline.
+-- outbox_reads.lost_lsn is set if a probe did not arrive through the slot, and holds the end of the WAL at the time when
+-- that loss was reported. While lost_lsn is set, writers store fallback rows. This function clears lost_lsn once a later
+-- row or probe has arrived, which shows that the slot delivers the outbox's rows again. The function also clears a lost_lsn
+-- that lies beyond the end of the WAL, because such an LSN comes from another server or timeline.
 CREATE FUNCTION outbox_cdc_confirm_reads(slot text, lsn pg_lsn, outboxes oid[], read_lsns pg_lsn[]) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

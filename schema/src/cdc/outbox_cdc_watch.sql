@@ -1,16 +1,20 @@
--- Lists the outboxes to which the connector of a slot may write a probe. OutboxCdcSource calls it periodically, to decide
--- which outboxes need a probe.
+-- Lists the outboxes to which the connector of a slot may write a probe. OutboxCdcSource calls this function periodically,
+-- to decide which outboxes need a probe. A probe is a test row whose arrival shows that the slot still delivers an outbox's
+-- rows.
 --
 -- last_position is the last value that the outbox's sequence has handed out. The connector compares the sequence's movement
--- with the number of rows that have arrived through the slot.
+-- with the number of rows that have arrived through the slot. If fewer rows have arrived, the slot may have skipped rows,
+-- so the outbox may need a probe.
 --
--- due_lsn asks for evidence that the slot still delivers the outbox's rows. If the connector has read no row of the outbox
--- at or after this LSN, it writes a probe. due_lsn is the higher of two LSNs:
--- - outbox_marks.noted_lsn, which is set when housekeeping is waiting to mark rows as published.
--- - outbox_reads.lost_lsn, which is set when an earlier probe was lost.
+-- due_lsn is set if something is waiting for the connector to read a new row of the outbox. If the connector has read no
+-- row of the outbox at or after due_lsn, it writes a probe, which serves as that row. due_lsn is the higher of two LSNs:
+-- - outbox_marks.noted_lsn is set while housekeeping waits to mark RETAINED rows as published. Housekeeping marks those
+--   rows only after the connector has read a later row of the same outbox.
+-- - outbox_reads.lost_lsn is set if an earlier probe did not arrive. Writers then store fallback rows until a later row or
+--   probe arrives.
 --
--- The function ignores an LSN that lies ahead of the current end of the WAL. Such an LSN belongs to another WAL history,
--- that is, to another server or timeline.
+-- The function ignores either LSN if it lies ahead of the current end of the WAL. Such an LSN comes from the WAL of another
+-- server or timeline.
 CREATE FUNCTION outbox_cdc_watch(slot text)
 RETURNS TABLE (outbox regclass, table_name text, last_position bigint, due_lsn pg_lsn)
 LANGUAGE sql SECURITY DEFINER

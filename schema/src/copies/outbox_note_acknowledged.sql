@@ -1,19 +1,29 @@
--- Stores in outbox_copying.acknowledged_at the time up to which Kafka has acknowledged every record. Writers store safety
--- copies when that time is too old. outbox_beat calls this function for each heartbeat of a connector that deletes copies.
--- "declared_age" is how old the acknowledged time can get while that connector is healthy.
+-- Stores in outbox_copying.acknowledged_at the "acknowledged time", which is the time up to which Kafka has acknowledged
+-- every record. outbox_beat calls this function for each heartbeat of a connector that deletes the safety copies of
+-- delivered events.
 --
--- The function also maintains enabled_at, the time from which the current rule for copying counts. The rule consists of
--- declared_age and the delay from outbox_set_copy_after. If the slot is lost, only events after enabled_at are assumed to
--- have copies.
+-- Writers store safety copies when the acknowledged time is older than a certain delay. An operator can set that delay with
+-- outbox_set_copy_after. The default delay is derived from the argument declared_age, with which the connector reports how
+-- old the acknowledged time can get while the connector is healthy. The operator's setting and declared_age together are
+-- the "rule for copying".
 --
--- 1. Before the first acknowledgment, writers measure the age from enabled_at instead of acknowledged_at. If the first
---    acknowledged time is older than enabled_at, it calls for an earlier start of copying than writers have used. Writers
---    can follow it only from this call on, so enabled_at is set to the current time.
--- 2. acknowledged_at never moves back. After a restart of the connector's task, the slot sends old heartbeats again, and
---    the task first reports their old times.
--- 3. outbox_note_new_rule may have listed transactions that were open when the rule changed. Those transactions can have
---    written events without copies, so enabled_at keeps moving forward until they have ended.
--- 4. If declared_age differs from the stored value, healthy_age, the function records that the rule has changed.
+-- If the slot is lost, outbox_record_gap has to know since when every event has a copy. It calculates that time as the
+-- acknowledged time plus the delay. But writers may not have followed the current rule for that long. The column enabled_at
+-- therefore records since when they have followed it, and no event before enabled_at is assumed to have a copy.
+--
+-- The function takes these steps:
+-- 1. At the first acknowledgment, it sets enabled_at to the current time if the acknowledged time is older than enabled_at.
+--    The reason is that writers count the delay from enabled_at until the first acknowledgment. Suppose that enabled_at is
+--    12:00:00 and the delay is 30 seconds, so writers would begin to copy at 12:00:30. At 12:00:10, the connector reports
+--    its first acknowledged time, 11:55:00. By the calculation above, copying began at 11:55:30. In fact it begins only
+--    with this call, so enabled_at becomes 12:00:10.
+-- 2. It stores the acknowledged time, but never moves acknowledged_at back. An older time can be reported after a restart
+--    of the connector's task, because the slot then sends old heartbeats again, and the task first reports their times.
+-- 3. It allows for the transactions that were open when the rule last changed, which outbox_note_new_rule has listed. Those
+--    transactions can have written events without copies, so the function keeps moving enabled_at forward until they have
+--    ended.
+-- 4. It stores declared_age in the column healthy_age. If the value differs from the previous one, the rule has changed,
+--    and the function records that with outbox_note_new_rule.
 CREATE FUNCTION outbox_note_acknowledged(slot text, declared_age interval, acknowledged timestamptz) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

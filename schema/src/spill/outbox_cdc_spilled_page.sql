@@ -1,13 +1,14 @@
--- Returns the next page of a slot's spilled changes to the connector OutboxCdcSource, in the order of the slot. The column
--- "place" is the sequence number of a change, and the page begins above the place "after". The page ends after "max_rows"
--- changes, or with the change that reaches a total of "max_bytes".
+-- Returns the next page of a slot's spilled changes to the connector OutboxCdcSource, in the order in which the slot
+-- delivered them. A change is a spilled event or heartbeat. The column "place" is the change's sequence number, and the
+-- page begins with the first change whose place is greater than the argument "after". The page ends after "max_rows"
+-- changes, or with the change that brings the page's size to at least "max_bytes".
 --
--- "session" identifies the connector's current connection to the slot, which it has registered with
--- outbox_cdc_spill_reader. The function fails if a spill has run since then, or if another connection has registered.
+-- "session" identifies the connector's current connection to the slot. The connector must have registered that session with
+-- outbox_cdc_spill_reader. This function fails if a spill has run since that registration, or if another session has been
+-- registered.
 --
 -- In the result, "micros" is the commit time in microseconds since 1970. "change" is the pgoutput message with the change
--- itself, and "relation" is the pgoutput message that describes its table. Heartbeats are spilled too, and are returned
--- with NULL in "change".
+-- itself, or NULL for a heartbeat. "relation" is the pgoutput message that describes the change's table.
 CREATE FUNCTION outbox_cdc_spilled_page(slot text, session uuid, after bigint, max_rows integer, max_bytes bigint)
 RETURNS TABLE (place bigint, lsn bigint, transaction_id bigint, micros bigint, relation bytea, change bytea)
 LANGUAGE plpgsql STABLE SECURITY DEFINER

@@ -11,16 +11,14 @@ import org.outboxconnect.connect.internal.delivery.policy.Observation.Passed;
 import org.outboxconnect.connect.internal.delivery.policy.Suspects;
 
 /**
- * Tracks what has passed this task's SMTs and converters, and which events Connect has skipped
- * because an SMT or a converter threw an exception. Thread-safe.
+ * Tracks which records have got through this task's SMTs and converters. An event or a heartbeat that Kafka has acknowledged is evidence that the SMTs and converters work. This class also tracks the events that Connect has skipped because an SMT or a converter threw an exception. Thread-safe.
  */
 final class Deliveries {
 
   private static final int MAX_TOPICS = 10_000;
 
   /**
-   * The IDs of a topic's events that were skipped in succession since its last delivery, and the
-   * diagnosis of the last of them.
+   * The events of one topic that Connect has skipped in succession since an event was last delivered to that topic. This record holds their IDs, and the diagnosis of why the last of them failed.
    */
   private record Skips(Set<String> inARow, Diagnosis last) {}
 

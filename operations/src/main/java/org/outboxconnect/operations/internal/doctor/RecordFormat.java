@@ -6,11 +6,9 @@ import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.server.Outbox;
 
 /**
- * Reports the findings about a connector's settings whose fix would change the format of its Kafka
- * records. If the connector relays an adopted table, these findings are reported only as advice,
- * which does not affect the exit code. The reason is that the existing consumers of that table
- * depend on the current format. An adopted table is an application's own outbox table whose inserts
- * a trigger forwards to a standard outbox.
+ * Reports those findings about a connector that can be fixed only by changing the format of its Kafka records.
+ *
+ * <p>An <i>adopted table</i> is an application's own outbox table. A trigger forwards its new rows to a standard outbox. The events of such a table already have consumers, which depend on the current format. If the connector relays an adopted table, this class therefore reports the findings only as advice, which does not affect the exit code.
  */
 record RecordFormat(Context context, Report report, Relay relay) {
 

@@ -75,9 +75,7 @@ public final class HeaderNames {
   }
 
   /**
-   * Whether the name has an unpaired surrogate, which an escape in a json column can produce. For
-   * such a name, Kafka's producer declares more bytes than it writes, so the broker refuses the
-   * batch.
+   * Whether the name has an unpaired surrogate, which a Unicode escape in a json column can produce. For such a name, Kafka's producer writes a length that is greater than the number of bytes that follow, so the broker refuses the batch.
    */
   public static boolean isHalved(String name) {
     for (int i = 0; i < name.length(); i++) {
@@ -93,8 +91,7 @@ public final class HeaderNames {
   }
 
   /**
-   * Describes a reserved name for messages. If only its prefix is reserved, the rest is omitted,
-   * because it comes from the event's row, whose content should not appear in a message.
+   * Describes a reserved name for an error or log message. If only the name's prefix is reserved, the rest of the name is omitted. That rest comes from the event's row, and the content of a row should not appear in such a message.
    */
   public static String describe(String reserved) {
     if (OURS.contains(reserved)) {

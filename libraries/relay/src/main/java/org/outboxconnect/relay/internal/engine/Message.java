@@ -14,11 +14,8 @@ import org.outboxconnect.records.internal.header.SendTimes;
  * An event that is ready to be sent.
  *
  * @param payload the payload as it is stored; {@code format} decodes it into the record's value
- * @param original the parts of the Kafka record that an application has sent to the outbox through
- *     a Kafka producer, such as the record's key and headers. Those headers precede the headers
- *     that the relay adds. Null if the event was not written through a Kafka producer
- * @param timestampExpiry the time, in epoch milliseconds, after which the time of sending replaces
- *     the original record's timestamp; see {@link SendTimes#expiry}
+ * @param original null, unless the application wrote the event by sending a record to the outbox through a Kafka producer. This component then holds the parts of that original record, such as its key and headers. Those headers precede the headers that the relay adds
+ * @param timestampExpiry the time, in epoch milliseconds, at which the original record's timestamp expires. If the relay sends the record later, the record gets the current time instead; see {@link SendTimes#expiry}
  */
 public record Message(
     Outcomes.Receipt receipt,
@@ -51,8 +48,7 @@ public record Message(
   /**
    * Calls the action for each header that the relay adds, in order. A record that was written
    * through a Kafka producer gets only the headers that identify its delivery, such as {@code
-   * eventId}. For any other event, the last header is {@code id}, which is where Debezium's outbox
-   * transform, EventRouter, puts that header.
+   * eventId}. Any other event gets all headers. The header {@code id} then comes last, as it does in the records of Debezium's outbox transform, EventRouter.
    */
   public void forEachHeader(BiConsumer<String, String> action) {
     if (original != null) {

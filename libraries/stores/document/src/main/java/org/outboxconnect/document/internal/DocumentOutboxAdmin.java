@@ -143,9 +143,7 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
   }
 
   /**
-   * The age of the oldest waiting event that matches {@code counts}. The list {@code waiting} is
-   * ordered by sequence number and not by age. If it was cut off at {@link #MAX_COUNTED}, it may
-   * therefore lack the oldest event, so this method queries the store for that event instead.
+   * The age of the oldest waiting event that matches {@code counts}. This method normally finds that event in the list {@code waiting}. But the list is ordered by sequence number and not by age, so it may lack the oldest event if it was cut off at {@link #MAX_COUNTED}. In that case, this method queries the store instead.
    */
   private Duration oldestAge(List<Item> waiting, Predicate<Item> counts) {
     Stream<Item> candidates =

@@ -25,9 +25,7 @@ public final class Contexts {
   }
 
   /**
-   * Collects the headers that an OpenTelemetry propagator writes. The method {@link #set}, which
-   * fills the map, receives its arguments as plain objects and has to cast them. Wrapping the map
-   * in this record avoids an unchecked cast to a generic map.
+   * Collects the headers that an OpenTelemetry propagator writes. The propagator passes this record to {@link #set} as a plain {@code Object}, so that method has to cast it. With a bare {@code Map} instead of this record, the cast would be unchecked.
    */
   private record Collected(Map<String, String> headers) {}
 
