@@ -4,9 +4,10 @@
 --
 -- The list has up to three parts:
 -- 1. The columns that the user has given in the argument order_by of outbox_adopt.
--- 2. The column with the creation time, unless the ID is a serial or identity column.
--- 3. The ID column, if it is a number. A number that the application assigns, instead of a sequence, may be random. Such an
---    ID is therefore used only if the table has no column with the creation time.
+-- 2. The column with the creation time. It is omitted if the ID is a serial or identity column, which orders the rows by
+--    itself.
+-- 3. The ID column, if it is a number that comes from a sequence. If the application assigns the number instead, it may be
+--    random, so it is used only if the table has no column with the creation time.
 CREATE FUNCTION outbox_template_order(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

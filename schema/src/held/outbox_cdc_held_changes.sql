@@ -2,9 +2,10 @@
 -- function. Each such action increments the counter outbox_held_slots.operator_changes, and "known" is the value that the
 -- relay saw last. If the counter still has that value, the function returns no row.
 --
--- If the counter has changed, the function returns its new value as "changes", and the topics whose events have to wait.
--- missing_topics are the topics that do not exist. parked_topics are the topics whose events all wait behind a parked
--- event.
+-- If the counter has changed, the function returns its new value as "changes", and two lists of topics whose events have to
+-- wait. missing_topics are the topics that do not exist. parked_topics are the topics that are blocked by a parked event. A
+-- parked event normally blocks only its own aggregate, but it blocks its whole topic if its column holds_topic is true.
+-- That column is set for the second event of a topic that makes the Connect task fail within ten minutes.
 CREATE FUNCTION outbox_cdc_held_changes(slot text, known bigint, OUT changes bigint, OUT missing_topics text[], OUT parked_topics text[])
 RETURNS SETOF record
 LANGUAGE sql STABLE SECURITY DEFINER

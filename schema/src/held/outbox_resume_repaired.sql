@@ -1,18 +1,22 @@
--- Finishes a batch of outbox_correct_pending or outbox_discard_pending. is_last is true for the last batch of the
--- transaction.
+-- Makes the relays pick up the events that an operator has corrected or discarded. outboxctl passes such events in batches
+-- to outbox_correct_pending or outbox_discard_pending, and both call this function at the end of each batch. is_last is
+-- true for the last batch.
 --
--- For every batch, it deletes the events' safety copies. Recovery after the loss of the slot would otherwise restore a
--- discarded event, or the original of a corrected event, from its copy. Two more steps take locks that block the relays, so
--- they run only after the last batch:
+-- For every batch, the function deletes the safety copies of the events in event_ids. Recovery after the loss of the slot
+-- would otherwise restore a discarded event, or the original of a corrected event, from its copy.
 --
--- 1. It increments outbox_held_slots.operator_changes, which makes the CDC relay read its held events again. It also calls
---    outbox_delete_repeats, which keeps that relay from sending a discarded or corrected fallback row again.
--- 2. It releases the changed events that the polling relay has parked, by deleting their entries from <outbox>_parked.
---    Until this transaction commits, the relay sees the old rows and can still park them. The function locks that table
---    first, so that it also deletes those new entries.
+-- Two more steps take locks that block the relays, so they run only after the last batch:
 --
--- Step 2 recognizes a changed row by its xmin, which equals the ID of the current transaction. All batches must therefore
--- share one transaction, and must not use savepoints, under which a row would get the ID of a subtransaction.
+-- 1. For the CDC relay, it increments the counter outbox_held_slots.operator_changes. When the relay sees the new number,
+--    it reads its held events again. A changed event may have been a fallback row, whose original could still be waiting to
+--    be sent. The function calls outbox_delete_repeats, which keeps the relay from sending that original.
+-- 2. For the polling relay, it deletes the changed events from <outbox>_parked, so that they are not parked any more. Until
+--    this transaction commits, the relay sees the events unchanged, and may park some of them after their batch has run.
+--    The function locks <outbox>_parked first, so that it also deletes the entries of those events.
+--
+-- Step 2 has to find the changed rows of all batches. It recognizes them by their xmin, which equals the ID of the current
+-- transaction. All batches must therefore share one transaction. They must not use savepoints either, because a row that is
+-- changed after a savepoint gets the ID of a subtransaction as its xmin.
 CREATE FUNCTION outbox_resume_repaired(outbox regclass, event_ids uuid[], is_last boolean) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

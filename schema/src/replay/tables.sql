@@ -2,7 +2,8 @@
 -- and outbox_replay_step and outbox_replay_cancel update it.
 --
 -- - "id" is sent with each replayed event, in the record header outboxReplayId.
--- - "for_consumer" names the one consumer that is to apply the events again, or is NULL.
+-- - "for_consumer" names the one consumer that is to apply the events again, or is NULL. The inboxes of other consumers
+--   skip a replayed event as a duplicate.
 -- - "events" is the number of events that were queued, and "sent" is the number that have been handed to the relay. If
 --   "sent" is lower in a completed replay, the remaining events were deleted from the outbox before the replay reached
 --   them.

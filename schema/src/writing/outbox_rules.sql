@@ -1,13 +1,14 @@
--- Lists the check constraints of an outbox, as they would read if they were not merged. outbox_merge_constraints and the
--- functions that generate the write functions call this function.
+-- Lists the check constraints of an outbox, with the original conditions of those that have been merged.
+-- outbox_merge_constraints and the functions that generate the write functions call this function.
 --
--- An outbox starts with eight standard constraints. outbox_merge_constraints merges them into the constraint
--- merged_event_rules, and leaves a placeholder, CHECK (true), under each of the eight names. This function omits
+-- An outbox starts with eight standard constraints. To make writes cheaper, outbox_merge_constraints merges them into the
+-- constraint merged_event_rules, and leaves a placeholder, CHECK (true), under each of the eight names. This function omits
 -- merged_event_rules, and returns the original condition for each placeholder. is_standard is true for each of the eight
 -- constraints that the user has not changed.
 --
--- PostgreSQL prints a date, time or interval in a constraint according to the session's settings. This function uses fixed
--- values for those settings, so that sessions in different regions generate the same write functions.
+-- The returned conditions become part of the generated write functions. PostgreSQL prints a date, time or interval in a
+-- condition according to the session's settings. This function uses fixed values for those settings, so that sessions in
+-- different regions generate the same write functions.
 CREATE FUNCTION outbox_rules(outbox regclass) RETURNS TABLE (name name, condition text, is_standard boolean)
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp SET TimeZone = 'UTC' SET DateStyle = 'ISO' SET IntervalStyle = 'postgres'

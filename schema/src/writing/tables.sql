@@ -20,10 +20,10 @@ CREATE TABLE outbox (
 
   CONSTRAINT outbox_pkey PRIMARY KEY (id),
 
-  -- The constraints refuse an event that the relay could never deliver, because in the relay, one bad row would stop all
-  -- the others. COLLATE "C" makes the meaning of a-z and of whitespace independent of the database's locale. PostgreSQL
-  -- parses the conditions again for each INSERT, so the length of a condition affects the cost of a write more than the
-  -- length of the checked value does.
+  -- The constraints refuse an event that the relay could never deliver. Unless the relay parks or quarantines such an
+  -- event, that one event would stop all the others. COLLATE "C" makes the meaning of a-z and of whitespace independent of
+  -- the database's locale. The conditions are short because PostgreSQL parses them again for each INSERT. The length of a
+  -- condition therefore affects the cost of a write more than the length of the checked value does.
   CONSTRAINT outbox_aggregate_type_topic_characters CHECK (
     aggregate_type COLLATE "C" !~ '[^a-zA-Z0-9._-]|^\.{0,2}$'),
   -- Kafka allows 249 characters in a topic name, and the suffix '.events' takes 7 of them.
@@ -31,8 +31,9 @@ CREATE TABLE outbox (
   CONSTRAINT outbox_aggregate_id_not_blank CHECK (aggregate_id COLLATE "C" ~ '[^[:space:]]'),
   CONSTRAINT outbox_event_type_not_blank CHECK (event_type COLLATE "C" ~ '[^[:space:]]'),
   CONSTRAINT outbox_headers_object CHECK (jsonb_typeof(headers) = 'object'),
-  -- Refuses the header names that are reserved for the relay. The relay sets these headers itself, and stops at a row that
-  -- also has one of them. The exception, __connect.outbox.payload, marks a binary payload or a tombstone.
+  -- Refuses the header names that are reserved for the relay. The relay sets these headers itself, and cannot deliver a row
+  -- that also has one of them. The header __connect.outbox.payload is allowed, because it marks a binary payload or a
+  -- tombstone.
   CONSTRAINT outbox_headers_not_reserved CHECK (NOT jsonb_path_exists(
     headers,
     '$.keyvalue().key ? (@ like_regex "^(id|eventId|eventType|createdAt)$|^__debezium|^__connect" && @ != "__connect.outbox.payload")',

@@ -44,6 +44,12 @@ final class WriteStatements {
     return locksAggregates;
   }
 
+  /**
+   * Returns a copy that skips the advisory lock of some aggregates, for example because an outer
+   * transaction of the caller already holds their locks.
+   *
+   * @param held whether to skip the lock of the aggregate with this type and ID
+   */
   WriteStatements withoutLocks(BiPredicate<String, String> held) {
     return new WriteStatements(writes, locksAggregates, isHeld.or(held));
   }

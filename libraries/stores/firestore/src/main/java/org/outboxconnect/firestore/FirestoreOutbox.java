@@ -128,9 +128,7 @@ public final class FirestoreOutbox {
       for (OutboxWriter.Row row : rows) {
         Map<String, Object> fields = StoredForm.fieldsOf(row, ++sequence);
         fields.put(StoredForm.CREATED_AT, FieldValue.serverTimestamp());
-        // If the outbox uses hashed keys, the document's key is the event ID with a hash in front.
-        // But if a document already exists under the plain event ID, use that key again, so that
-        // the commit fails as it does for any duplicate ID.
+        // Choose the key, which is the ID of the event's document. If the outbox uses hashed keys (see keySetting), the key is the event ID with a hash in front. But an event with the same ID may have been stored without a hash, before the outbox switched to hashed keys. In that case, use the key without the hash, so that the commit fails as it does for any duplicate ID.
         String key =
             setting.exists() && !taken.contains(row.id()) ? EventKeys.of(row.id()) : row.id();
         transaction.create(events.document(key), fields);
@@ -140,8 +138,9 @@ public final class FirestoreOutbox {
   }
 
   /**
-   * Returns the document whose existence tells writers to put a hash in front of each event's key
-   * (see {@link EventKeys}). The document is cached for a minute. It is read outside the
+   * Reads the document that switches the outbox to hashed keys. If that document exists, writers store each event under its ID with a hash in front. The hash spreads the writes over Firestore's key ranges (see {@link EventKeys}).
+ *
+ * <p>The document is cached for a minute. It is read outside the
    * transaction, because a read inside the transaction would lock it.
    */
   private DocumentSnapshot keySetting() {

@@ -47,8 +47,7 @@ final class Quarantine {
    *     {@code key}
    * @param id the event ID. A quarantined logical decoding message that contained no event has no
    *     event ID, so its {@code id} equals its {@code key}
-   * @param payload the payload in the form in which the outbox stores it; null unless the
-   *     constructor's {@code keepPayload} accepts the event's ID
+   * @param payload the payload in the form in which the outbox stores it; null unless the predicate {@code keepPayload}, which is passed to the constructor of {@link Quarantine}, accepts the event's ID
    */
   record Entry(
       String key,
@@ -63,9 +62,7 @@ final class Quarantine {
     }
 
     /**
-     * Returns the format of the payload. The quarantine record names the format in a header of its
-     * own, so the format is known even if the event's headers were too large to include in the
-     * record.
+     * Returns the format of the payload. The event's own headers name the format, but the quarantine record omits those headers if they are too large. The record therefore also has a separate header for the format.
      */
     PayloadFormat format() {
       PayloadFormat named = PayloadFormat.named(field("payload.format"));
@@ -160,9 +157,7 @@ final class Quarantine {
   }
 
   /**
-   * Whether the topic has more unresolved entries than the number of quarantined events that this
-   * outbox's relay has reported in {@code outbox_status}. Records name their table but not their
-   * database, so the surplus entries may come from another service's database.
+   * Whether some entries may belong to another service's database. A quarantine record names its table but not its database, so the records of two outboxes with the same name look alike. This method returns true if there are more unresolved entries than this outbox's relay has reported as quarantined in {@code outbox_status}.
    */
   boolean mayHaveForeignEntries() {
     return pending.size() > reported;

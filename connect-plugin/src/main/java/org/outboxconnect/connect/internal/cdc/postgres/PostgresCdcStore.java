@@ -198,10 +198,7 @@ public final class PostgresCdcStore implements CdcStore {
 
   @Override
   public void onShutdown(Runnable action) {
-    // ServerWatch treats an inactive slot as a failure, but only after the reader has connected to
-    // the slot. The direct reader has already connected when this method is called. Debezium
-    // connects asynchronously, so it counts as connected only
-    // after the slot has been seen active.
+    // ServerWatch runs the action when the server shuts down, or when the slot is inactive although the reader had connected to it. The second argument says whether the reader has connected. The direct reader has always connected before this method is called. Debezium connects asynchronously, so it counts as connected only after the slot has been seen active.
     watch.start(database, () -> config.isDirect() || fallbackRows.hasSeenActiveSlot(), action);
   }
 

@@ -5,13 +5,16 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The result of the CDC relay's check of the server, the slot and the publication. There is such a
- * result only if the check has found no problem that prevents streaming. An installation is a
- * schema in which the outbox migrations ran.
+ * The result of the CDC relay's check of the server, the slot and the publication. If a problem prevents streaming, the check throws instead of returning a result.
+ *
+ * <p>An <i>installation</i> is a schema in which the outbox migrations ran.
  *
  * @param installationOfOutbox the installation of each outbox in the publication. The key is the
  *     outbox's name, as {@code schema.table}
  * @param activeInstallations the installations that have a table in the publication
+ * @param heartbeatInstallations the installations whose heartbeat table is in the publication
+ * @param warnings the problems that do not prevent streaming
+ * @param gaps the descriptions of possible gaps, which mean that some events may never reach Kafka
  */
 public record Findings(
     Map<String, String> installationOfOutbox,

@@ -9,8 +9,7 @@ import java.util.regex.Pattern;
  * compare these digests to check that they all send events to the same place. The digest shares
  * this column because version 1 of the table has no column for it.
  *
- * @param destination the digest of the destination, or 0 if the relay has not declared a
- *     destination
+ * @param destination the digest of the destination, or 0 if the relay has not stored a digest
  */
 public record RelayName(String instance, int destination) {
 

@@ -9,7 +9,7 @@ import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.client.internal.StandardBackend;
 
 /**
- * Gives one consumer or redrive access to its rows in the tables {@code inbox_progress}, {@code
+ * Gives a consumer, or a redrive of its dead letters, access to the consumer's rows in the tables {@code inbox_progress}, {@code
  * inbox_attempt} and {@code inbox_parked}. This class is the only way to reach those rows. Callers
  * supply the transaction.
  */
@@ -29,9 +29,9 @@ public final class ConsumerTables {
       RetryRequests retries) {}
 
   /**
-   * Creates an instance when a consumer or redrive starts. The instance gets a random number, which
-   * distinguishes this start from other starts of the same consumer. Nothing is created in the
-   * database.
+   * Creates an instance when a consumer or redrive starts. Nothing is created in the database.
+ *
+ * <p>The instance gets a random number, which the consumer stores in its rows of {@code inbox_progress}. The consumer uses that number to recognize the rows that it has written since this start.
    */
   public ConsumerTables(String consumer, InboxSchema schema, KeyPolicy policy) {
     rows = new ConsumerRows(consumer, schema, policy, UUID.randomUUID().getMostSignificantBits());
