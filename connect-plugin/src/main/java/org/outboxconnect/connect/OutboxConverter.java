@@ -38,7 +38,16 @@ public final class OutboxConverter implements Converter, Versioned {
   }
 
   /**
-   * Converts a key or a value. For a value, this method also does the following: <ul> <li>If an internal header marks the value as a binary payload or a tombstone, it decodes the value and removes that header. <li>If another internal header contains the headers that the application originally gave the record, it replaces that header with the original ones. <li>It activates the event's trace context on this thread, so that the producer's send continues the writer's trace. </ul>
+   * Converts a key or a value. For a value, this method also does the following:
+   *
+   * <ul>
+   *   <li>If an internal header marks the value as a binary payload or a tombstone, it decodes the
+   *       value and removes that header.
+   *   <li>If another internal header contains the headers that the application originally gave the
+   *       record, it replaces that header with the original ones.
+   *   <li>It activates the event's trace context on this thread, so that the producer's send
+   *       continues the writer's trace.
+   * </ul>
    */
   @Override
   public byte @Nullable [] fromConnectData(

@@ -59,9 +59,10 @@ final class PollingConfig extends RelaySettings {
   }
 
   /**
-   * Checks that the settings fit together, and returns an error message for each key that does not fit. PostgreSQL needs the settings for the host, the database name and the user. Any other database needs {@code database.url} instead. The setting
-   * {@code explicit.topics}, which lets events name their own topics, needs {@link
-   * OutboxConverter}.
+   * Checks that the settings fit together, and returns an error message for each key that does not
+   * fit. PostgreSQL needs the settings for the host, the database name and the user. Any other
+   * database needs {@code database.url} instead. The setting {@code explicit.topics}, which lets
+   * events name their own topics, needs {@link OutboxConverter}.
    */
   static SortedMap<String, String> combinationErrors(Map<String, String> settings) {
     SortedMap<String, String> errors = new TreeMap<>();
@@ -165,7 +166,9 @@ final class PollingConfig extends RelaySettings {
   /**
    * Creates the {@link OutboxStore} for PostgreSQL. This method does not connect to the database.
    *
-   * @param checkInterval how often the relay checks that the outbox table is usable. At the same interval, the relay searches the whole table for unpublished events. Between these searches, each query for events continues from the last position that was read.
+   * @param checkInterval how often the relay checks that the outbox table is usable. At the same
+   *     interval, the relay searches the whole table for unpublished events. Between these
+   *     searches, each query for events continues from the last position that was read.
    */
   PostgresStore store(Reports reports, Duration checkInterval) {
     return new PostgresStore(

@@ -151,9 +151,13 @@ public final class PollingOutboxSource extends SourceConnector {
   }
 
   /**
-   * Returns whether any of the tasks with these indexes is not relaying. {@link StandingRestart} uses the result to decide whether it has to repeat a restart of the tasks.
- *
- * <p>A running task always owns the bucket whose number is the task's index. For example, if nobody owns bucket 2 in the database, task 2 is not relaying. The only way to learn that a bucket is free is to acquire it, so this method acquires the free buckets and releases them at once. A task that starts at the same moment may have to wait a second for its bucket.
+   * Returns whether any of the tasks with these indexes is not relaying. {@link StandingRestart}
+   * uses the result to decide whether it has to repeat a restart of the tasks.
+   *
+   * <p>A running task always owns the bucket whose number is the task's index. For example, if
+   * nobody owns bucket 2 in the database, task 2 is not relaying. The only way to learn that a
+   * bucket is free is to acquire it, so this method acquires the free buckets and releases them at
+   * once. A task that starts at the same moment may have to wait a second for its bucket.
    *
    * @return empty if the database cannot be queried
    */

@@ -35,9 +35,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One task of {@link PollingOutboxSource}. For each database session, the task runs an {@link Engine}. The engine is the polling loop, which reads events and marks them as published. The task needs locks, because
- * Connect calls {@code commitRecord} on the producer's thread, and may call {@code stop} on any
- * thread.
+ * One task of {@link PollingOutboxSource}. For each database session, the task runs an {@link
+ * Engine}. The engine is the polling loop, which reads events and marks them as published. The task
+ * needs locks, because Connect calls {@code commitRecord} on the producer's thread, and may call
+ * {@code stop} on any thread.
  */
 public final class PollingOutboxTask extends SourceTask {
 
@@ -166,8 +167,11 @@ public final class PollingOutboxTask extends SourceTask {
     Engine opened = new Engine(config, session, Buckets.ofTask(index, count), sender, counters);
     engine = opened;
     idleMarker.use(opened);
-    // Record in the database to which topics this task sends events. The call fails if another running relay
-    // of this outbox has recorded different topics. The tasks of a reconfigured connector restart one by one, so the other relay may be a task that still has the old settings. The failure is therefore treated as transient, and this task retries.
+    // Record in the database to which topics this task sends events. The call fails if another
+    // running relay
+    // of this outbox has recorded different topics. The tasks of a reconfigured connector restart
+    // one by one, so the other relay may be a task that still has the old settings. The failure is
+    // therefore treated as transient, and this task retries.
     opened.destination().declare(null, StoreException.Kind.TRANSIENT);
     LOG.info("Relaying {} as task {} of {}", store, index, count);
     isDisconnected = false;
@@ -325,7 +329,12 @@ public final class PollingOutboxTask extends SourceTask {
 
     /**
      * Returns the advice that ends the error message when the task fails because Kafka has refused
-     * an event. <p>With {@code errors.tolerance=all}, a refusal normally does not fail the task. An exactly-once worker, however, fails the task despite that setting. On such a worker, each further attempt to send the event would cost a restart of the task, so the event is parked at once instead of being retried.
+     * an event.
+     *
+     * <p>With {@code errors.tolerance=all}, a refusal normally does not fail the task. An
+     * exactly-once worker, however, fails the task despite that setting. On such a worker, each
+     * further attempt to send the event would cost a restart of the task, so the event is parked at
+     * once instead of being retried.
      */
     @Override
     public String remedyAfterRefusal() {

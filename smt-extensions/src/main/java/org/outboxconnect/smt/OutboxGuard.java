@@ -33,12 +33,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Validates each outbox insert before Debezium's EventRouter transform, the converters, the
- * producer or the broker can reject it. Depending on {@code on.violation}, an event that cannot be sent fails the task, goes to a quarantine topic, or is parked by {@code OutboxCdcSource}. Put this SMT before {@code OutboxHeaders} and EventRouter, without a predicate.
+ * producer or the broker can reject it. Depending on {@code on.violation}, an event that cannot be
+ * sent fails the task, goes to a quarantine topic, or is parked by {@code OutboxCdcSource}. Put
+ * this SMT before {@code OutboxHeaders} and EventRouter, without a predicate.
  *
  * <p>This SMT never changes a record. If it lets a record pass, it returns the same object. Safe
  * for use by many threads once configured.
  *
- * <p>Kafka treats dots and underscores in topic names as equal, so two names that differ only in those characters collide. To detect a collision, the guard needs Kafka's list of topics. The call for the first event of an aggregate type can therefore block until that list arrives.
+ * <p>Kafka treats dots and underscores in topic names as equal, so two names that differ only in
+ * those characters collide. To detect a collision, the guard needs Kafka's list of topics. The call
+ * for the first event of an aggregate type can therefore block until that list arrives.
  *
  * @param <R> the type of the records. Debezium's change events are source records.
  */
@@ -187,8 +191,8 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   /**
    * Returns the given record if nothing is wrong with it. If the event is invalid and {@code
    * on.violation} is {@code quarantine}, returns a record for the quarantine topic instead. Returns
-   * null, which drops the record, for a probe, for an update, delete or truncate of an outbox table,
-   * and for a heartbeat whose offset would skip events.
+   * null, which drops the record, for a probe, for an update, delete or truncate of an outbox
+   * table, and for a heartbeat whose offset would skip events.
    *
    * @throws DataException if the event is invalid and {@code on.violation} is {@code fail}, if the
    *     table lacks a column, or if the record is a change of a table that is not an outbox. The

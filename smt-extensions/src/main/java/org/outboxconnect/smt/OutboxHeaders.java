@@ -173,7 +173,10 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
   private R withHeaders(R record, CapturedRow row, HeaderSet headers) {
     String adoptedId = headers.adoptedId();
     if (row.text(Column.ID).equals(adoptedId) && record.headers().lastWithName("eventId") != null) {
-      // The event was forwarded to the outbox from an application's own table, and adoptedId is the ID that it had in that table. This SMT replaces the row's UUID with that ID, and adds the header eventId. This record already has both changes, so the SMT has processed it before, and there is nothing left to do.
+      // The event was forwarded to the outbox from an application's own table, and adoptedId is the
+      // ID that it had in that table. This SMT replaces the row's UUID with that ID, and adds the
+      // header eventId. This record already has both changes, so the SMT has processed it before,
+      // and there is nothing left to do.
       return record;
     }
     return record.newRecord(

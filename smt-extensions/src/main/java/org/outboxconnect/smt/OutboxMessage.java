@@ -22,9 +22,12 @@ import org.outboxconnect.smt.internal.wal.MessageRow;
 
 /**
  * Turns an event that the SQL function {@code outbox_emit} wrote as a logical decoding message into
- * the change record that Debezium would produce for an insert of the same event. Put this SMT first in the connector's chain of transforms.
+ * the change record that Debezium would produce for an insert of the same event. Put this SMT first
+ * in the connector's chain of transforms.
  *
- * <p>Any other record is returned as the same object. That includes a message whose prefix begins with {@code outbox.} but whose content is not a valid event. The SMT {@code OutboxGuard} handles such a message later in the chain.
+ * <p>Any other record is returned as the same object. That includes a message whose prefix begins
+ * with {@code outbox.} but whose content is not a valid event. The SMT {@code OutboxGuard} handles
+ * such a message later in the chain.
  *
  * <p>A message is a valid event only if it is a JSON object in UTF-8 with exactly the six members
  * that {@code outbox_emit} writes, in the same order and spelling. Nothing may come before, between

@@ -21,9 +21,11 @@ import org.outboxconnect.smt.internal.plugin.RecordHeaders;
 import org.outboxconnect.smt.internal.plugin.SingleRelease;
 
 /**
- * Routes an event to its explicit topic, if it has one. Normally, the aggregate type selects an event's topic. The writer can name a topic instead, which is called an <i>explicit topic</i>.
+ * Routes an event to its explicit topic, if it has one. Normally, the aggregate type selects an
+ * event's topic. The writer can name a topic instead, which is called an <i>explicit topic</i>.
  *
- * <p>Put this SMT after Debezium's EventRouter transform. This SMT never changes its input, and is thread-safe.
+ * <p>Put this SMT after Debezium's EventRouter transform. This SMT never changes its input, and is
+ * thread-safe.
  *
  * @param <R> record type
  */

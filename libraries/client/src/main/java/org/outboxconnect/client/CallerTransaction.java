@@ -29,7 +29,8 @@ final class CallerTransaction {
   static void require(Connection connection, String what) throws SQLException {
     requireTransaction(connection, what);
     if (!Backend.of(connection).abortsTransactions()) {
-      // Skip the remaining checks on databases other than PostgreSQL. MySQL's driver would need a query to answer isReadOnly(), and a read-only server refuses the insert anyway.
+      // Skip the remaining checks on databases other than PostgreSQL. MySQL's driver would need a
+      // query to answer isReadOnly(), and a read-only server refuses the insert anyway.
       return;
     }
     if (connection.isReadOnly()) {

@@ -11,7 +11,9 @@ import java.sql.SQLException;
  */
 public interface CurrentTransaction {
   /**
-   * Returns an ID that distinguishes this transaction from the other open ones. If a Kafka record has no key, the producer derives the event's aggregate ID from this ID. Records without a key therefore keep their order as long as this method returns the same ID for them.
+   * Returns an ID that distinguishes this transaction from the other open ones. If a Kafka record
+   * has no key, the producer derives the event's aggregate ID from this ID. Records without a key
+   * therefore keep their order as long as this method returns the same ID for them.
    */
   String id() throws SQLException;
 

@@ -42,7 +42,9 @@ final class EventColumns {
   }
 
   /**
-   * Validates the events, and converts them to columns. A large payload is uploaded to external storage, such as S3, and its column gets a reference to the upload. The uploads begin only after all events have passed validation.
+   * Validates the events, and converts them to columns. A large payload is uploaded to external
+   * storage, such as S3, and its column gets a reference to the upload. The uploads begin only
+   * after all events have passed validation.
    *
    * @param trace the caller's trace context, which is added to the events that have no trace
    *     context of their own
@@ -116,7 +118,10 @@ final class EventColumns {
   }
 
   /**
-   * Returns the text to store in the column {@code payload}. That is normally {@code value} itself. The exception is an event with an <i>explicit topic</i>. Such an event names its own topic, instead of using the topic of its aggregate type. Its text is an {@link Envelope} that contains both the value and the topic.
+   * Returns the text to store in the column {@code payload}. That is normally {@code value} itself.
+   * The exception is an event with an <i>explicit topic</i>. Such an event names its own topic,
+   * instead of using the topic of its aggregate type. Its text is an {@link Envelope} that contains
+   * both the value and the topic.
    */
   static String stored(OutboxEvent event, String value) {
     return event.topic().isEmpty()

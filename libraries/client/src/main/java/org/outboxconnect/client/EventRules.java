@@ -37,7 +37,9 @@ record EventRules(TopicPattern topics, @Nullable ExplicitTopics explicit, boolea
   /**
    * Checks an event and returns its headers as JSON.
    *
-   * @param trace the trace context to add to the headers, as far as it fits within their size limit. Nothing is added to an event that has its own trace context, or to an event that comes from {@link OutboxProducer}.
+   * @param trace the trace context to add to the headers, as far as it fits within their size
+   *     limit. Nothing is added to an event that has its own trace context, or to an event that
+   *     comes from {@link OutboxProducer}.
    */
   HeadersJson check(OutboxEvent event, TraceContext trace) throws EventFault {
     if (isOneTable) {

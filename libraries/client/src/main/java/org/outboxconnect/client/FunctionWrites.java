@@ -27,8 +27,8 @@ final class FunctionWrites implements PostgresWrites {
       "if the database should have only an outbox table, call oneTable() on the writer's builder instead, as in docs/guides/one-table.md";
 
   /**
-   * Calls the write function's <em>array form</em>, which is the overload that takes one array per column. The SQL text is the same for any number of
-   * events, so that the driver prepares it once.
+   * Calls the write function's <em>array form</em>, which is the overload that takes one array per
+   * column. The SQL text is the same for any number of events, so that the driver prepares it once.
    *
    * <p>Every parameter is cast to text[], so that PostgreSQL, not the driver, turns text into uuid
    * and jsonb. That is needed for the Vert.x client, which accepts an array of strings only for a
@@ -109,8 +109,11 @@ final class FunctionWrites implements PostgresWrites {
 
   /**
    * Whether the row form can write these events. The row form takes only a single event.
- *
- * <p>One kind of single event still needs the array form: an event that has a JSON payload and names its own topic. The write function has to measure the size of such a payload on the original text. The array form receives that text, whereas the row form receives the payload already converted to {@code jsonb}.
+   *
+   * <p>One kind of single event still needs the array form: an event that has a JSON payload and
+   * names its own topic. The write function has to measure the size of such a payload on the
+   * original text. The array form receives that text, whereas the row form receives the payload
+   * already converted to {@code jsonb}.
    */
   private static boolean fitsRowForm(EventColumns columns) {
     return columns.size() == 1

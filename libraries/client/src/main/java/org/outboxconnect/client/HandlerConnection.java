@@ -9,7 +9,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps a connection so that a <i>handler</i> cannot end the connection's transaction. A handler is the application's code that applies consumed messages. Before the handler starts, the transaction has already recorded those messages in the inbox. If the handler committed early, the messages would count as applied, although the handler has not yet written all of their changes.
+ * Wraps a connection so that a <i>handler</i> cannot end the connection's transaction. A handler is
+ * the application's code that applies consumed messages. Before the handler starts, the transaction
+ * has already recorded those messages in the inbox. If the handler committed early, the messages
+ * would count as applied, although the handler has not yet written all of their changes.
  */
 final class HandlerConnection implements InvocationHandler {
 

@@ -47,8 +47,11 @@ final class HandlerScope {
 
   /**
    * Calls the handler with a {@link HandlerConnection}, which rejects commits and rollbacks.
- *
- * <p>The transaction can nevertheless end inside the handler. On databases other than PostgreSQL, a deadlock or a failed append to the outbox ends the transaction, even if the handler catches the exception. The handler's later writes then belong to a new transaction, and must not commit. So if the original transaction has ended, this method rolls back and throws.
+   *
+   * <p>The transaction can nevertheless end inside the handler. On databases other than PostgreSQL,
+   * a deadlock or a failed append to the outbox ends the transaction, even if the handler catches
+   * the exception. The handler's later writes then belong to a new transaction, and must not
+   * commit. So if the original transaction has ended, this method rolls back and throws.
    */
   static <X extends Exception> void handle(Connection connection, String what, Handler<X> handler)
       throws SQLException, X {
@@ -112,9 +115,12 @@ final class HandlerScope {
   }
 
   /**
-   * Rolls the whole transaction back, unless the database has already aborted it. This method is called when the rollback to the savepoint has failed. PostgreSQL aborts a transaction after such a failed statement, but the other databases do not.
- *
- * <p>Suppose that the handler has ended the original transaction, and has then written more rows in a new transaction. Without this rollback, the caller could commit those rows.
+   * Rolls the whole transaction back, unless the database has already aborted it. This method is
+   * called when the rollback to the savepoint has failed. PostgreSQL aborts a transaction after
+   * such a failed statement, but the other databases do not.
+   *
+   * <p>Suppose that the handler has ended the original transaction, and has then written more rows
+   * in a new transaction. Without this rollback, the caller could commit those rows.
    */
   private void rollBackUnlessAborted(Throwable failure) {
     try {

@@ -24,7 +24,9 @@ import org.outboxconnect.client.internal.jdbc.InboxRecorder;
  * <p>An inbox is thread-safe, but a {@link Connection} is not. The inbox uses a connection that you
  * pass only on the calling thread, and never keeps, commits or closes it.
  *
- * <p>On databases other than PostgreSQL, three failures roll the whole transaction back: a failure to record a message, a deadlock, and a failed append to the outbox. The transaction is rolled back even if your handler catches the exception.
+ * <p>On databases other than PostgreSQL, three failures roll the whole transaction back: a failure
+ * to record a message, a deadlock, and a failed append to the outbox. The transaction is rolled
+ * back even if your handler catches the exception.
  *
  * <p>{@link #apply(DataSource, UUID, InboxHandler)} opens a transaction, records the message, calls
  * the handler and commits. {@link #apply(Connection, UUID, InboxHandler)} and {@link #applyAll}
@@ -101,7 +103,11 @@ public final class Inbox {
    * Returns the message ID of a Kafka record, which you then pass to {@link #record} or {@code
    * apply}. That is normally the event's ID.
    *
-   * <p>The exception is a record from a replay. In a replay, an operator publishes past events again, and can name a consumer that is to apply them a second time. If the replay names this consumer, the result is a new ID, which is derived from the event's ID and the replay's ID. The inbox has not recorded that ID before, so the consumer applies the event exactly once more, however often the replayed record is delivered.
+   * <p>The exception is a record from a replay. In a replay, an operator publishes past events
+   * again, and can name a consumer that is to apply them a second time. If the replay names this
+   * consumer, the result is a new ID, which is derived from the event's ID and the replay's ID. The
+   * inbox has not recorded that ID before, so the consumer applies the event exactly once more,
+   * however often the replayed record is delivered.
    *
    * @param eventId the record's header {@code id}
    * @param headers the record's headers; only {@code outboxReplayId} and {@code outboxReplayFor}
@@ -127,7 +133,9 @@ public final class Inbox {
    *
    * <p>If another transaction has recorded the same message and is still open, this call waits for
    * that transaction to end. If it commits, the outcome is {@link InboxOutcome#DUPLICATE}. If it
-   * rolls back, the outcome is {@link InboxOutcome#FIRST_TIME}. At REPEATABLE READ and SERIALIZABLE, the waiting call fails with SQLSTATE 40001 instead, and the caller retries its transaction.
+   * rolls back, the outcome is {@link InboxOutcome#FIRST_TIME}. At REPEATABLE READ and
+   * SERIALIZABLE, the waiting call fails with SQLSTATE 40001 instead, and the caller retries its
+   * transaction.
    *
    * @param connection the connection on which the caller writes the message's effect. It must be
    *     open, with auto-commit off

@@ -13,9 +13,13 @@ import org.outboxconnect.client.internal.InboxDefect;
 import org.outboxconnect.client.internal.InboxSchema;
 
 /**
- * Refuses an inbox table that cannot detect duplicates correctly. {@link InboxDefect} lists the possible defects. Thread-safe.
+ * Refuses an inbox table that cannot detect duplicates correctly. {@link InboxDefect} lists the
+ * possible defects. Thread-safe.
  *
- * <p>A missing primary key needs no check, because it makes the insert into the inbox fail. Other defects, such as an unlogged table, are found with a catalog query. That query costs more than the insert, so it does not run for every message. It runs on the first use of each table, again every second, and before a message is reported as a duplicate.
+ * <p>A missing primary key needs no check, because it makes the insert into the inbox fail. Other
+ * defects, such as an unlogged table, are found with a catalog query. That query costs more than
+ * the insert, so it does not run for every message. It runs on the first use of each table, again
+ * every second, and before a message is reported as a duplicate.
  */
 final class InboxChecks {
 
@@ -42,9 +46,13 @@ final class InboxChecks {
   }
 
   /**
-   * A statement that records messages in the inbox, in two forms. The {@code checking} form also runs the catalog query, which saves the round trip of a separate check. The {@code plain} form only records the messages.
- *
- * <p>Both forms return the same two columns. The first is {@link #TABLE_IDENTITY}. The second is true if the statement has checked the table and found no defect, so it is always false in the plain form.
+   * A statement that records messages in the inbox, in two forms. The {@code checking} form also
+   * runs the catalog query, which saves the round trip of a separate check. The {@code plain} form
+   * only records the messages.
+   *
+   * <p>Both forms return the same two columns. The first is {@link #TABLE_IDENTITY}. The second is
+   * true if the statement has checked the table and found no defect, so it is always false in the
+   * plain form.
    */
   record Sql(String plain, String checking) {
     /** Creates both forms from a template that has one {@code %s} for those two columns. */
@@ -69,7 +77,9 @@ final class InboxChecks {
   }
 
   /**
-   * Checks the table with a separate query. {@code row} is the result of a {@link Sql} statement. The separate query is skipped if that statement has already checked the table and found no defect, or if the table has passed another recent check.
+   * Checks the table with a separate query. {@code row} is the result of a {@link Sql} statement.
+   * The separate query is skipped if that statement has already checked the table and found no
+   * defect, or if the table has passed another recent check.
    */
   void verify(Connection connection, ResultSet row, String what) throws SQLException {
     String table = row.getString(1);

@@ -4,7 +4,9 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.internal.event.EventFault;
 
 /**
- * Thrown for an event that PostgreSQL or Kafka could never accept, or whose payload cannot be serialized to JSON. The call has sent nothing to the database, so the caller's transaction is unchanged. If the call was given a list of events, none of them was sent.
+ * Thrown for an event that PostgreSQL or Kafka could never accept, or whose payload cannot be
+ * serialized to JSON. The call has sent nothing to the database, so the caller's transaction is
+ * unchanged. If the call was given a list of events, none of them was sent.
  */
 public final class InvalidEventException extends OutboxException {
 

@@ -18,7 +18,8 @@ import org.outboxconnect.contract.internal.Utf8;
  * kafka-clients}, and is as thread-safe as the serializer.
  *
  * <p>Headers that the serializer adds become headers of the event. An outbox stores one string per
- * header name, so a header causes an {@link InvalidEventException} if its value is null or is not UTF-8 text, or if the header is repeated with a different value.
+ * header name, so a header causes an {@link InvalidEventException} if its value is null or is not
+ * UTF-8 text, or if the header is repeated with a different value.
  */
 public final class KafkaPayloadSerializer<T> implements BinarySerializer<T> {
 

@@ -6,10 +6,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The base class of the exceptions that {@link OutboxWriter} and {@link Inbox} throw. The message
  * says what was wrong, what was expected, in which state the transaction is and what to do. Neither
- * the message nor a cause holds payload or header values. The message omits the fields DETAIL and CONTEXT of the server's error, because they quote the row. The message can, however, contain the names of the payload's JSON members.
+ * the message nor a cause holds payload or header values. The message omits the fields DETAIL and
+ * CONTEXT of the server's error, because they quote the row. The message can, however, contain the
+ * names of the payload's JSON members.
  *
- * <p>A server error that no subclass of this class describes is
- * thrown as a {@link java.sql.SQLException}.
+ * <p>A server error that no subclass of this class describes is thrown as a {@link
+ * java.sql.SQLException}.
  */
 public class OutboxException extends RuntimeException {
 

@@ -11,8 +11,11 @@ import org.outboxconnect.client.internal.jdbc.TableName;
 /**
  * Removes the published events of one outbox. It never removes an event that is not published.
  *
- * <p>The data source's login must be a member of the outbox's housekeeper role. The query {@code SELECT outbox_role('housekeeper')} returns the name of that role. For a partitioned outbox, the login also needs the outbox's owner role. Rows are processed in batches, and each batch commits separately. This class is
- * immutable, and several threads or processes may run the housekeeping at once.
+ * <p>The data source's login must be a member of the outbox's housekeeper role. The query {@code
+ * SELECT outbox_role('housekeeper')} returns the name of that role. For a partitioned outbox, the
+ * login also needs the outbox's owner role. Rows are processed in batches, and each batch commits
+ * separately. This class is immutable, and several threads or processes may run the housekeeping at
+ * once.
  */
 public final class OutboxHousekeeping {
 
@@ -66,7 +69,8 @@ public final class OutboxHousekeeping {
 
   /**
    * Deletes the events that were published longer ago than the retention. For a partitioned outbox,
-   * this method drops the expired partitions instead of deleting rows. It also creates that outbox's partitions for the next seven days.
+   * this method drops the expired partitions instead of deleting rows. It also creates that
+   * outbox's partitions for the next seven days.
    *
    * @return the number of rows deleted, not counting those of dropped partitions
    */

@@ -19,8 +19,9 @@ import org.outboxconnect.client.internal.tracing.TraceSource;
 import org.outboxconnect.contract.internal.ExplicitTopics;
 
 /**
- * Appends events to the outbox inside the caller's transaction. The events are published if, and only if, that transaction commits. {@link OutboxMode} says how the events are written; the default is {@link
- * OutboxMode#TRANSIENT}.
+ * Appends events to the outbox inside the caller's transaction. The events are published if, and
+ * only if, that transaction commits. {@link OutboxMode} says how the events are written; the
+ * default is {@link OutboxMode#TRANSIENT}.
  *
  * <p>A writer is immutable and thread-safe, but a {@link Connection} is not. The writer uses a
  * connection only on the calling thread, and never keeps, commits or closes it.
@@ -30,13 +31,17 @@ import org.outboxconnect.contract.internal.ExplicitTopics;
  *
  * <p>From the connection, the writer also recognizes MySQL, MariaDB and the other databases that
  * have an {@link org.outboxconnect.sql.SqlDialect}. In those databases, each event stays a row
- * until it is cleaned up, and <b>a failed insert rolls the transaction back</b>. The writer performs that rollback itself, because the database would undo only the failed statement. Do not continue after a
- * failed insert or a deadlock: the next statement begins a new transaction.
+ * until it is cleaned up, and <b>a failed insert rolls the transaction back</b>. The writer
+ * performs that rollback itself, because the database would undo only the failed statement. Do not
+ * continue after a failed insert or a deadlock: the next statement begins a new transaction.
  *
  * <p>Delivery is at least once: consumers must expect duplicates and detect them by {@link
  * OutboxEvent#id()}, for example with {@link Inbox}.
  *
- * <p>On PostgreSQL, a writer uses one SQL statement for single events and another for lists. The driver pgjdbc prepares each statement on the server from its fifth use, and sends {@code BEGIN} and savepoints in the same packet as the statement. Other drivers work too, but report less about an error.
+ * <p>On PostgreSQL, a writer uses one SQL statement for single events and another for lists. The
+ * driver pgjdbc prepares each statement on the server from its fifth use, and sends {@code BEGIN}
+ * and savepoints in the same packet as the statement. Other drivers work too, but report less about
+ * an error.
  *
  * <p>Append events before the commit. A callback that runs after the commit has no transaction to
  * join, so an event that it appends is either lost or committed separately.
@@ -276,8 +281,9 @@ public final class OutboxWriter {
      * Locks the aggregate of each event until the transaction ends, so that the polling relay
      * publishes each aggregate's events in commit order. Off by default; CDC does not need it.
      *
-     * <p>It costs one more round trip, and an advisory lock per aggregate. With its default settings, a PostgreSQL server allows 6,400 locks for all sessions together. Transactions that lock aggregates or rows in different orders can
-     * deadlock, and must then be retried.
+     * <p>It costs one more round trip, and an advisory lock per aggregate. With its default
+     * settings, a PostgreSQL server allows 6,400 locks for all sessions together. Transactions that
+     * lock aggregates or rows in different orders can deadlock, and must then be retried.
      */
     public Builder lockAggregates(boolean lock) {
       locksAggregates = lock;
@@ -294,8 +300,10 @@ public final class OutboxWriter {
      * replication slot exists from its write until its delivery</b>. Binary payloads, tombstones
      * and events that name their own topic are refused with {@link InvalidEventException}, and
      * {@link #build} refuses {@link OutboxMode#WAL_MESSAGE}.
- *
- * <p>With this setting, a write to a full installation's own outbox table fails. A write to an adopted table is accepted. An adopted table is a table of yours with a trigger that forwards each insert to a full installation.
+     *
+     * <p>With this setting, a write to a full installation's own outbox table fails. A write to an
+     * adopted table is accepted. An adopted table is a table of yours with a trigger that forwards
+     * each insert to a full installation.
      */
     public Builder oneTable() {
       isOneTable = true;
@@ -380,7 +388,9 @@ public final class OutboxWriter {
 
     /**
      * Makes the writer reject an event that names its own topic, unless that topic is in the given
-     * list. Pass the value of the relay's setting {@code explicit.topics}. On PostgreSQL you do not need this method, because the write functions check that list themselves. Other stores would accept an event with an unlisted topic, and the relay would then park it.
+     * list. Pass the value of the relay's setting {@code explicit.topics}. On PostgreSQL you do not
+     * need this method, because the write functions check that list themselves. Other stores would
+     * accept an event with an unlisted topic, and the relay would then park it.
      *
      * @throws IllegalArgumentException if an entry is neither a name nor a pattern
      */

@@ -14,7 +14,9 @@ import org.outboxconnect.contract.internal.HeaderNames;
 import org.outboxconnect.contract.internal.Utf8;
 
 /**
- * Decides whether a record keeps its own event ID. A record that the application passes to {@link OutboxProducer} may already have a header {@code eventId}. That header is either kept or replaced with a new ID. Thread-safe.
+ * Decides whether a record keeps its own event ID. A record that the application passes to {@link
+ * OutboxProducer} may already have a header {@code eventId}. That header is either kept or replaced
+ * with a new ID. Thread-safe.
  */
 final class OwnEventIds {
 

@@ -1,7 +1,8 @@
 package org.outboxconnect.client;
 
 /**
- * Turns an object into the JSON text of a payload. With Jackson, pass {@code MAPPER::writeValueAsString}. With Gson, pass {@code GSON::toJson}.
+ * Turns an object into the JSON text of a payload. With Jackson, pass {@code
+ * MAPPER::writeValueAsString}. With Gson, pass {@code GSON::toJson}.
  *
  * <p>A serializer must be safe for use by all threads that create events with it.
  */

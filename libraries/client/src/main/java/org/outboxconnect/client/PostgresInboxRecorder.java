@@ -29,7 +29,13 @@ final class PostgresInboxRecorder implements InboxRecorder {
   private static final InboxChecks.Sql SQL =
       InboxChecks.Sql.of(INSERT + ON_CONFLICT + " RETURNING %s, " + PostgresBackend.DURABLE_COMMIT);
 
-  // Records a list of IDs with the SQL function inbox_record, which returns the duplicates. That function first tries a plain insert of the sorted IDs, without ON CONFLICT. The plain insert costs one subtransaction per call. If it fails on a duplicate, it also leaves dead rows for the IDs that sort before the duplicate. A plain insert succeeds even if the table lacks its primary key, and the function as migration V5 defines it has no other check for the key. The CTE needs_key detects that defect. It inserts no rows, but its ON CONFLICT clause fails without the key.
+  // Records a list of IDs with the SQL function inbox_record, which returns the duplicates. That
+  // function first tries a plain insert of the sorted IDs, without ON CONFLICT. The plain insert
+  // costs one subtransaction per call. If it fails on a duplicate, it also leaves dead rows for the
+  // IDs that sort before the duplicate. A plain insert succeeds even if the table lacks its primary
+  // key, and the function as migration V5 defines it has no other check for the key. The CTE
+  // needs_key detects that defect. It inserts no rows, but its ON CONFLICT clause fails without the
+  // key.
   private static final InboxChecks.Sql LIST_SQL =
       InboxChecks.Sql.of(
           """
@@ -68,11 +74,19 @@ final class PostgresInboxRecorder implements InboxRecorder {
   }
 
   /**
-   * Makes the transaction write WAL, so that its commit waits until the WAL is flushed and replicated. This is needed after a message has been recognized as a duplicate.
+   * Makes the transaction write WAL, so that its commit waits until the WAL is flushed and
+   * replicated. This is needed after a message has been recognized as a duplicate.
    *
-   * <p>The message's existing inbox row can be visible before it is flushed or replicated. A crash or failover could then still undo the transaction that applied the message, although the consumer has skipped the duplicate. The consumer's commit must therefore wait until that row is durable. However, a commit waits only if its own transaction has written WAL, and finding a duplicate writes none. So this method inserts a dummy row and rolls the insert back, which writes WAL and needs no further privilege.
+   * <p>The message's existing inbox row can be visible before it is flushed or replicated. A crash
+   * or failover could then still undo the transaction that applied the message, although the
+   * consumer has skipped the duplicate. The consumer's commit must therefore wait until that row is
+   * durable. However, a commit waits only if its own transaction has written WAL, and finding a
+   * duplicate writes none. So this method inserts a dummy row and rolls the insert back, which
+   * writes WAL and needs no further privilege.
    *
-   * <p>{@link #insertAll} does not need this method, because it calls the SQL function {@code inbox_record}. The plain insert in that function fails on a duplicate, and the failed insert writes WAL too.
+   * <p>{@link #insertAll} does not need this method, because it calls the SQL function {@code
+   * inbox_record}. The plain insert in that function fails on a duplicate, and the failed insert
+   * writes WAL too.
    */
   private void forceFlushAtCommit(Connection connection, UUID messageId) throws SQLException {
     long random = ThreadLocalRandom.current().nextLong();
@@ -95,7 +109,8 @@ final class PostgresInboxRecorder implements InboxRecorder {
     if (ids.isEmpty()) {
       return List.of();
     }
-    // The IDs are mostly sorted already. Use a set that keeps their order, so that the function inbox_record can sort them cheaply.
+    // The IDs are mostly sorted already. Use a set that keeps their order, so that the function
+    // inbox_record can sort them cheaply.
     Set<UUID> fresh = new LinkedHashSet<>(ids);
     try (PreparedStatement statement = schema.prepare(connection, checks.choose(LIST_SQL))) {
       statement.setString(1, consumer);
@@ -106,7 +121,8 @@ final class PostgresInboxRecorder implements InboxRecorder {
         if (duplicates.length == 0) {
           checks.verify(connection, row, what);
         } else {
-          // Check the table's indexes before trusting the result. As migration V5 defines it, inbox_record reports a conflict on any unique index as a duplicate.
+          // Check the table's indexes before trusting the result. As migration V5 defines it,
+          // inbox_record reports a conflict on any unique index as a duplicate.
           checks.check(connection, what);
         }
         for (Object duplicate : duplicates) {

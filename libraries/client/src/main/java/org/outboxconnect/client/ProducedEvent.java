@@ -54,9 +54,11 @@ final class ProducedEvent {
   }
 
   /**
-   * Returns the headers as a JSON array. The array omits the headers that hold an event ID, and those that identify a replay. A replay publishes past events again at an operator's request.
- *
- * <p>Suppose that an application consumes record A, and copies its headers to a new record B. If B kept the headers that identify A, consumers would skip B as a duplicate of A.
+   * Returns the headers as a JSON array. The array omits the headers that hold an event ID, and
+   * those that identify a replay. A replay publishes past events again at an operator's request.
+   *
+   * <p>Suppose that an application consumes record A, and copies its headers to a new record B. If
+   * B kept the headers that identify A, consumers would skip B as a duplicate of A.
    */
   private static String toJson(Headers headers, boolean keepsId) {
     Header formerId = keepsId ? null : headers.lastHeader(HeaderNames.EVENT_ID);

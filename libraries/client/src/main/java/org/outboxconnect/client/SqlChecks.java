@@ -15,7 +15,8 @@ import org.outboxconnect.storeadmin.Finding;
 /**
  * Checks an outbox or inbox table on a database other than PostgreSQL. It refuses a table or server
  * that cannot keep the delivery guarantees, such as a table without transactions, and logs each
- * lesser risk once. It checks each database on first use, and repeats the check every ten seconds while the database is in use. Thread-safe.
+ * lesser risk once. It checks each database on first use, and repeats the check every ten seconds
+ * while the database is in use. Thread-safe.
  */
 final class SqlChecks {
 

@@ -37,7 +37,8 @@ final class SqlInboxRecorder implements InboxRecorder {
     try {
       Table inbox = schema.table();
       Set<UUID> fresh = new HashSet<>();
-      // Sort the IDs, so that transactions with overlapping lists lock their rows in the same order, which avoids deadlocks.
+      // Sort the IDs, so that transactions with overlapping lists lock their rows in the same
+      // order, which avoids deadlocks.
       for (UUID id :
           ids.stream().sorted(Comparator.comparing(UUID::toString)).distinct().toList()) {
         checks.requireSound(sql, inbox, what, () -> requireKey(sql, inbox, what));
@@ -59,7 +60,11 @@ final class SqlInboxRecorder implements InboxRecorder {
   /**
    * Inserts a single row, and returns whether it was new.
    *
-   * <p>The rows are deliberately inserted one by one, so that no insert has to be undone. When MySQL's InnoDB undoes an insert, it keeps a gap lock on the index until the consumer's transaction commits, and other consumers wait for that lock. With a multi-row insert, InnoDB would have to undo inserted rows if a later row of the statement is a duplicate, or if the transaction rolls back to a savepoint.
+   * <p>The rows are deliberately inserted one by one, so that no insert has to be undone. When
+   * MySQL's InnoDB undoes an insert, it keeps a gap lock on the index until the consumer's
+   * transaction commits, and other consumers wait for that lock. With a multi-row insert, InnoDB
+   * would have to undo inserted rows if a later row of the statement is a duplicate, or if the
+   * transaction rolls back to a savepoint.
    */
   private static boolean insert(Sql sql, Table inbox, String name, UUID id) throws SQLException {
     return sql.insertIfAbsent(

@@ -7,8 +7,10 @@ import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.sql.internal.Sql;
 
 /**
- * Ends the caller's transaction after a call of this client, such as appending an event, has failed on a database other than PostgreSQL. Unlike PostgreSQL, such a database undoes only the failed statement. If the transaction stayed open, a caller that catches
- * the exception could commit its own changes without the event.
+ * Ends the caller's transaction after a call of this client, such as appending an event, has failed
+ * on a database other than PostgreSQL. Unlike PostgreSQL, such a database undoes only the failed
+ * statement. If the transaction stayed open, a caller that catches the exception could commit its
+ * own changes without the event.
  */
 final class SqlRefusal {
 
@@ -16,8 +18,13 @@ final class SqlRefusal {
 
   /**
    * Rolls back, and returns a sentence for the error message that says what has happened to the
-   * transaction. <p>An inbox handler gets a {@link HandlerConnection}, which is a wrapper that rejects a rollback. This method bypasses that wrapper. The connection itself can also refuse the rollback, as it does in a JTA transaction. This method then aborts the connection, so that a later commit fails. It aborts the driver's underlying
-   * connection, because a pool's wrapper may ignore {@code abort}.
+   * transaction.
+   *
+   * <p>An inbox handler gets a {@link HandlerConnection}, which is a wrapper that rejects a
+   * rollback. This method bypasses that wrapper. The connection itself can also refuse the
+   * rollback, as it does in a JTA transaction. This method then aborts the connection, so that a
+   * later commit fails. It aborts the driver's underlying connection, because a pool's wrapper may
+   * ignore {@code abort}.
    */
   static String rollBack(Connection connection) {
     Connection unguarded = HandlerConnection.unguarded(connection);

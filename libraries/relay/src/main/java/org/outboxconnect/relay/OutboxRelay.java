@@ -52,9 +52,14 @@ public final class OutboxRelay implements AutoCloseable {
   }
 
   /**
-   * Stops the relay. If no other instance is running, the relay first publishes the waiting events, for up to {@link Builder#drainTimeout}, and logs a warning about any events that it could not publish. Whether or not other instances are running, the relay then waits up to 3 seconds for the events in flight. Finally, it gives up its share of the aggregates, so that other instances can take over.
- *
- * <p>If the database or Kafka is hanging when this method is called, the relay gives up early. With the default timeout, this method then returns within 10 seconds.
+   * Stops the relay. If no other instance is running, the relay first publishes the waiting events,
+   * for up to {@link Builder#drainTimeout}, and logs a warning about any events that it could not
+   * publish. Whether or not other instances are running, the relay then waits up to 3 seconds for
+   * the events in flight. Finally, it gives up its share of the aggregates, so that other instances
+   * can take over.
+   *
+   * <p>If the database or Kafka is hanging when this method is called, the relay gives up early.
+   * With the default timeout, this method then returns within 10 seconds.
    */
   @Override
   public void close() {

@@ -55,7 +55,16 @@ final class ChainRules {
   }
 
   /**
-   * Checks an SMT or predicate, and returns true if it needs no further checks. There are three cases: <ul> <li>The plugin is one of this project's. This method validates it by calling its {@code configure} method, and returns true. <li>The plugin's class is not set, or is an unknown class in our package. This method reports that Connect cannot load the plugin, and returns true. <li>For any other plugin, this method returns false. </ul>
+   * Checks an SMT or predicate, and returns true if it needs no further checks. There are three
+   * cases:
+   *
+   * <ul>
+   *   <li>The plugin is one of this project's. This method validates it by calling its {@code
+   *       configure} method, and returns true.
+   *   <li>The plugin's class is not set, or is an unknown class in our package. This method reports
+   *       that Connect cannot load the plugin, and returns true.
+   *   <li>For any other plugin, this method returns false.
+   * </ul>
    */
   private static boolean configure(Setup setup, Plugin smt) {
     Configurable plugin =

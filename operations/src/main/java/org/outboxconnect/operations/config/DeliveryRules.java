@@ -183,8 +183,9 @@ final class DeliveryRules {
   }
 
   /**
-   * Returns the key under which to report a producer setting. The result is the worker's {@code producer.*} key if only the worker has this setting, and the connector's {@code producer.override.*} key
-   * in all other cases.
+   * Returns the key under which to report a producer setting. The result is the worker's {@code
+   * producer.*} key if only the worker has this setting, and the connector's {@code
+   * producer.override.*} key in all other cases.
    */
   private String producerKey(String name) {
     return setup.has(OVERRIDE + name) || setup.ofWorker("producer." + name).isEmpty()

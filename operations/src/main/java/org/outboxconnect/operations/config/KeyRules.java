@@ -147,7 +147,9 @@ final class KeyRules {
 
   /**
    * Reports misspelt and renamed keys. A misspelt Debezium key is an error for {@code
-   * OutboxCdcSource}, which rejects it. Debezium's {@code PostgresConnector} ignores a misspelt key, so for that connector the key is only a warning. The setting that the user meant keeps its default value, and the other rules check whether that default is acceptable.
+   * OutboxCdcSource}, which rejects it. Debezium's {@code PostgresConnector} ignores a misspelt
+   * key, so for that connector the key is only a warning. The setting that the user meant keeps its
+   * default value, and the other rules check whether that default is acceptable.
    */
   private static void checkSpelling(Setup setup) {
     UnknownKeys.misspelt(DEBEZIUM_KEYS, setup.config.keySet())

@@ -97,7 +97,17 @@ final class Setup {
   }
 
   /**
-   * Whether the connector belongs to the one-table setup. Such a connector uses Debezium's {@code PostgresConnector} with our SMTs, and nothing of the full installation. In addition, one of these conditions must hold: <ul> <li>The connector has the heartbeat query of the one-table setup, which contains the text {@code 'outbox-heartbeat'}. <li>The connector has neither {@code table.include.list} nor {@code table.exclude.list}. Those filters suggest the full installation, which has a heartbeat table that the connector must exclude. </ul>
+   * Whether the connector belongs to the one-table setup. Such a connector uses Debezium's {@code
+   * PostgresConnector} with our SMTs, and nothing of the full installation. In addition, one of
+   * these conditions must hold:
+   *
+   * <ul>
+   *   <li>The connector has the heartbeat query of the one-table setup, which contains the text
+   *       {@code 'outbox-heartbeat'}.
+   *   <li>The connector has neither {@code table.include.list} nor {@code table.exclude.list}.
+   *       Those filters suggest the full installation, which has a heartbeat table that the
+   *       connector must exclude.
+   * </ul>
    */
   boolean isOneTable() {
     String heartbeat = config.getOrDefault("heartbeat.action.query", "");

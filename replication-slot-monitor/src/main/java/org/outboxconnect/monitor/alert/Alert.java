@@ -13,16 +13,20 @@ import org.outboxconnect.monitor.status.Finding;
 import org.outboxconnect.monitor.verdict.FindingKind;
 
 /**
- * The lifecycle of one alert, from the first poll with a finding to the poll that resolves it. While the alert lasts, its finding can change in kind and in urgency.
+ * The lifecycle of one alert, from the first poll with a finding to the poll that resolves it.
+ * While the alert lasts, its finding can change in kind and in urgency.
  *
- * <p>An alert that is still firing is sent again each time the <i>repeat interval</i> has passed. Within an interval, a change of the finding causes a notification in only two cases:
+ * <p>An alert that is still firing is sent again each time the <i>repeat interval</i> has passed.
+ * Within an interval, a change of the finding causes a notification in only two cases:
  *
  * <ul>
  *   <li>The finding is more urgent than every finding that has been sent in this interval.
- *   <li>Several polls in a row have reported a kind of finding that has not been sent in this interval.
+ *   <li>Several polls in a row have reported a kind of finding that has not been sent in this
+ *       interval.
  * </ul>
  *
- * <p>A finding that keeps changing back and forth therefore does not cause a notification at each change.
+ * <p>A finding that keeps changing back and forth therefore does not cause a notification at each
+ * change.
  */
 final class Alert {
 

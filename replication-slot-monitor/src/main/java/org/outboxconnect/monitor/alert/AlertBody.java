@@ -39,8 +39,7 @@ final class AlertBody {
       json.writeEndObject();
     } catch (IOException e) {
       // Unreachable, because writing to a StringWriter cannot fail.
-      throw new UncheckedIOException(
-          e);
+      throw new UncheckedIOException(e);
     }
     return text.toString();
   }

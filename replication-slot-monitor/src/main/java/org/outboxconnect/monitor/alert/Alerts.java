@@ -25,9 +25,12 @@ public final class Alerts implements AutoCloseable {
   private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(5));
 
   /**
-   * For this long after a scrape, the monitor assumes that Prometheus is scraping its metrics. The duration is longer than the usual scrape intervals.
- *
- * <p>The assumption matters for the {@link HeadroomAlerts}, which warn that a slot is running out of room for WAL. Prometheus can raise those alerts itself from the metrics. While Prometheus is scraping, the monitor therefore does not have to send them to a webhook.
+   * For this long after a scrape, the monitor assumes that Prometheus is scraping its metrics. The
+   * duration is longer than the usual scrape intervals.
+   *
+   * <p>The assumption matters for the {@link HeadroomAlerts}, which warn that a slot is running out
+   * of room for WAL. Prometheus can raise those alerts itself from the metrics. While Prometheus is
+   * scraping, the monitor therefore does not have to send them to a webhook.
    */
   private static final Duration RECENT_SCRAPE = Duration.ofMinutes(3);
 
@@ -40,19 +43,23 @@ public final class Alerts implements AutoCloseable {
   private volatile Instant scrapedAt = Instant.MIN;
 
   /**
-   * Creates an instance that uses the default thresholds for warning that a slot is running out of room for WAL. No thread starts until there is a message to send.
+   * Creates an instance that uses the default thresholds for warning that a slot is running out of
+   * room for WAL. No thread starts until there is a message to send.
    */
   public Alerts(List<WebhookConfig> webhooks, InstantSource clock) {
     this(webhooks, clock, BACKOFF, null, Thresholds.DEFAULTS);
   }
 
-  /** Creates an instance whose alerts link to the runbooks that the monitor serves at the given URL. */
+  /**
+   * Creates an instance whose alerts link to the runbooks that the monitor serves at the given URL.
+   */
   public Alerts(List<WebhookConfig> webhooks, InstantSource clock, URI monitor) {
     this(webhooks, clock, monitor, Thresholds.DEFAULTS);
   }
 
   /**
-   * Creates an instance whose alerts link to the monitor's runbooks. It uses the given thresholds for the {@link HeadroomAlerts}, which warn that a slot is running out of room for WAL.
+   * Creates an instance whose alerts link to the monitor's runbooks. It uses the given thresholds
+   * for the {@link HeadroomAlerts}, which warn that a slot is running out of room for WAL.
    */
   public Alerts(List<WebhookConfig> webhooks, InstantSource clock, URI monitor, Thresholds limits) {
     this(webhooks, clock, BACKOFF, monitor, limits);

@@ -23,11 +23,15 @@ import org.outboxconnect.monitor.verdict.Severity;
 import org.outboxconnect.monitor.verdict.Thresholds;
 
 /**
- * Raises the three alerts about a slot's headroom, which is the WAL that can still be written before the slot is invalidated or the disk is full. The alerts report that the slot already retains too much WAL, that its headroom will soon run out, or that its headroom is too small for a one-hour outage of its reader.
+ * Raises the three alerts about a slot's headroom, which is the WAL that can still be written
+ * before the slot is invalidated or the disk is full. The alerts report that the slot already
+ * retains too much WAL, that its headroom will soon run out, or that its headroom is too small for
+ * a one-hour outage of its reader.
  *
- * <p>The project's Prometheus alerting rules define the same alerts. This class fires an alert once its condition has lasted for as long as the corresponding Prometheus rule requires. The findings of these alerts
- * are not added to the monitor's status, so they change neither the metrics nor the exit code of
- * the monitor's {@code check} command. Not thread-safe.
+ * <p>The project's Prometheus alerting rules define the same alerts. This class fires an alert once
+ * its condition has lasted for as long as the corresponding Prometheus rule requires. The findings
+ * of these alerts are not added to the monitor's status, so they change neither the metrics nor the
+ * exit code of the monitor's {@code check} command. Not thread-safe.
  */
 final class HeadroomAlerts {
 

@@ -9,7 +9,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the canary messages that have not arrived in Kafka yet, and the latency of the newest
- * message that has arrived. <p>The monitor's canary measures how long a slot takes to confirm a WAL position. The canary can also write a <i>canary message</i> to the WAL, to measure how long the delivery to Kafka takes. A canary message is a logical decoding message with a unique text.
+ * message that has arrived.
+ *
+ * <p>The monitor's canary measures how long a slot takes to confirm a WAL position. The canary can
+ * also write a <i>canary message</i> to the WAL, to measure how long the delivery to Kafka takes. A
+ * canary message is a logical decoding message with a unique text.
  */
 final class Expected {
 
@@ -53,7 +57,9 @@ final class Expected {
   }
 
   /**
-   * Drops all expected messages. It is called when the monitor's Kafka consumer has connected. The messages may have arrived while that consumer was not reading the topic, and would then wrongly appear to be still waiting.
+   * Drops all expected messages. It is called when the monitor's Kafka consumer has connected. The
+   * messages may have arrived while that consumer was not reading the topic, and would then wrongly
+   * appear to be still waiting.
    */
   synchronized void forget() {
     messages.clear();

@@ -16,11 +16,12 @@ import org.outboxconnect.monitor.config.CanaryConfig;
 
 /**
  * Reads the new records of a topic in a daemon thread, and passes them to {@link Arrivals}, which
- * looks for canary messages. A canary message is a logical decoding message that the monitor writes to the WAL, to measure how long the delivery to Kafka takes.
+ * looks for canary messages. A canary message is a logical decoding message that the monitor writes
+ * to the WAL, to measure how long the delivery to Kafka takes.
  *
- * <p>The Kafka consumer belongs to no consumer group and commits nothing. This is
- * the only class that needs {@code kafka-clients}, and the monitor does not load this class if that
- * library is missing.
+ * <p>The Kafka consumer belongs to no consumer group and commits nothing. This is the only class
+ * that needs {@code kafka-clients}, and the monitor does not load this class if that library is
+ * missing.
  */
 record KafkaArrivals(CanaryConfig.Kafka config, Arrivals arrivals) implements Runnable {
 

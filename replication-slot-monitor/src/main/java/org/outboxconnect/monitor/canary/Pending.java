@@ -8,9 +8,12 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.sample.Lsn;
 
 /**
- * Tracks the canary's measurements that one slot has not confirmed yet. To start a measurement, the canary either notes the current end of the WAL, or writes a logical decoding message. The measurement ends when the slot has confirmed that WAL position.
+ * Tracks the canary's measurements that one slot has not confirmed yet. To start a measurement, the
+ * canary either notes the current end of the WAL, or writes a logical decoding message. The
+ * measurement ends when the slot has confirmed that WAL position.
  *
- * <p>This class calls both kinds of measurement a <i>message</i>. A message consists of the WAL position and the time at which the measurement started. Not thread-safe.
+ * <p>This class calls both kinds of measurement a <i>message</i>. A message consists of the WAL
+ * position and the time at which the measurement started. Not thread-safe.
  */
 final class Pending {
 

@@ -109,7 +109,9 @@ public final class SlotCanary implements AutoCloseable {
   }
 
   /**
-   * Starts a measurement. By default, this method only records the end of the WAL. It writes a logical decoding message instead if a message prefix is configured. Writing is not the default, because the database's other slots would receive the message too.
+   * Starts a measurement. By default, this method only records the end of the WAL. It writes a
+   * logical decoding message instead if a message prefix is configured. Writing is not the default,
+   * because the database's other slots would receive the message too.
    */
   private void start(ServerSample sample) {
     Instant now = clock.instant();

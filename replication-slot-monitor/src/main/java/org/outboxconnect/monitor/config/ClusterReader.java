@@ -11,7 +11,9 @@ import org.outboxconnect.monitor.config.ConnectClusterConfig.Connector;
 import org.outboxconnect.monitor.config.ConnectClusterConfig.Restart;
 
 /**
- * Reads the configuration keys below {@code connect-clusters}. Each call of a {@link Section} method reads one key. The call also records the key's syntax and description, which appear in the reference documentation.
+ * Reads the configuration keys below {@code connect-clusters}. Each call of a {@link Section}
+ * method reads one key. The call also records the key's syntax and description, which appear in the
+ * reference documentation.
  */
 final class ClusterReader {
 

@@ -48,7 +48,11 @@ final class Input {
   final List<SecretFile<?>> files = new ArrayList<>();
 
   /**
-   * Collects all configuration keys; null when a real configuration is read. A key is declared only by the call of the {@link Section} method that reads it. To list the keys, the monitor therefore reads an empty configuration, and each such call adds its key to this list. During that reading, every group of settings is read once although it is not configured, so that no key is missed.
+   * Collects all configuration keys; null when a real configuration is read. A key is declared only
+   * by the call of the {@link Section} method that reads it. To list the keys, the monitor
+   * therefore reads an empty configuration, and each such call adds its key to this list. During
+   * that reading, every group of settings is read once although it is not configured, so that no
+   * key is missed.
    */
   final @Nullable List<Key> catalog;
 

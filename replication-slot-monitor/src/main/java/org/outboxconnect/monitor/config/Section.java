@@ -20,10 +20,12 @@ import org.outboxconnect.contract.internal.Nearest;
  * Reads one group of settings, such as {@code thresholds}, from the YAML file and the environment
  * variables.
  *
- * <p>There is no separate list of the valid keys. Instead, each method that reads a key also records the key's syntax, default, description and environment variable. When the whole group has been read, any key in the file that no method has asked for is reported as unknown.
+ * <p>There is no separate list of the valid keys. Instead, each method that reads a key also
+ * records the key's syntax, default, description and environment variable. When the whole group has
+ * been read, any key in the file that no method has asked for is reported as unknown.
  *
- * <p>An invalid value is reported and replaced by a placeholder value, so that
- * reading can continue and find all problems at once.
+ * <p>An invalid value is reported and replaced by a placeholder value, so that reading can continue
+ * and find all problems at once.
  */
 final class Section {
 
@@ -197,7 +199,9 @@ final class Section {
   }
 
   /**
-   * Returns the items of a list. The items in the YAML file come first. Environment variables can add further items, by having the next list index in their names. The result has an empty item for each such index. When the caller reads an empty item, the variables supply its values.
+   * Returns the items of a list. The items in the YAML file come first. Environment variables can
+   * add further items, by having the next list index in their names. The result has an empty item
+   * for each such index. When the caller reads an empty item, the variables supply its values.
    */
   private List<?> items(String key) {
     Object node = tree.get(key);

@@ -14,7 +14,9 @@ import org.outboxconnect.monitor.verdict.Severity;
  * @param format the format of the request body
  * @param minimum the lowest severity that is sent
  * @param repeatInterval after how long an alert that persists is sent again
- * @param headroomAlerts when the webhook receives the alerts about a slot's headroom. The headroom is the amount of WAL that can still be written before the slot is invalidated or the disk is full
+ * @param headroomAlerts when the webhook receives the alerts about a slot's headroom. The headroom
+ *     is the amount of WAL that can still be written before the slot is invalidated or the disk is
+ *     full
  */
 public record WebhookConfig(
     String name,
@@ -36,7 +38,8 @@ public record WebhookConfig(
    */
   public enum HeadroomMode {
     /**
-     * The webhook receives new headroom alerts only while nothing scrapes the monitor's metrics. If the metrics are scraped, Prometheus is assumed to raise these alerts itself.
+     * The webhook receives new headroom alerts only while nothing scrapes the monitor's metrics. If
+     * the metrics are scraped, Prometheus is assumed to raise these alerts itself.
      */
     AUTO,
     ALWAYS,

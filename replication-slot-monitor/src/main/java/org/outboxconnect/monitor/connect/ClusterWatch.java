@@ -60,8 +60,11 @@ final class ClusterWatch implements AutoCloseable {
   /**
    * One poll of a connector.
    *
-   * @param slot the connector's slot. It is taken from the monitor's configuration, or from the connector's own settings if the monitor's configuration names no slot
-   * @param earlierOffset the connector's offset from an earlier poll, which is used only for display. The monitor requests the offset only when {@link OffsetSchedule} says that a request is due. This value is null if this poll has made that request
+   * @param slot the connector's slot. It is taken from the monitor's configuration, or from the
+   *     connector's own settings if the monitor's configuration names no slot
+   * @param earlierOffset the connector's offset from an earlier poll, which is used only for
+   *     display. The monitor requests the offset only when {@link OffsetSchedule} says that a
+   *     request is due. This value is null if this poll has made that request
    * @param isAbsent whether the cluster has no connector of this name
    * @param started {@link System#nanoTime} before the first request
    * @param ended {@link System#nanoTime} after the last request
@@ -118,7 +121,9 @@ final class ClusterWatch implements AutoCloseable {
   }
 
   /**
-   * Stores the newest sample of a database server. A sample is the data that the monitor has read from the server at one time. When this class next polls the connectors that read from the server, it compares their offsets with the slots in this sample.
+   * Stores the newest sample of a database server. A sample is the data that the monitor has read
+   * from the server at one time. When this class next polls the connectors that read from the
+   * server, it compares their offsets with the slots in this sample.
    */
   void compareWith(String server, ServerSample sample) {
     matches.see(server, sample);

@@ -51,9 +51,13 @@ final class ConnectorProbe {
    *
    * <p>This method requests the configuration first. A worker that has lost contact with its
    * Connect group would still return a stale status, but it cannot serve the configuration. The
-   * first request therefore makes the REST client fail over to another worker before the status is requested.
- *
- * <p>The offsets are requested after the configuration and the status. The monitor compares the offsets with the slot's position, which it has read from the database before this call. The offsets must be the newer of the two readings. Otherwise, the slot could advance between the readings, and wrongly appear to be ahead of the connector.
+   * first request therefore makes the REST client fail over to another worker before the status is
+   * requested.
+   *
+   * <p>The offsets are requested after the configuration and the status. The monitor compares the
+   * offsets with the slot's position, which it has read from the database before this call. The
+   * offsets must be the newer of the two readings. Otherwise, the slot could advance between the
+   * readings, and wrongly appear to be ahead of the connector.
    */
   Reading<ConnectSample> read(String connector) {
     return read(connector, true);
@@ -99,7 +103,9 @@ final class ConnectorProbe {
 
   /**
    * Requests the offset that Kafka Connect has stored for the connector, which is the highest LSN
-   * that the connector may confirm to its slot. The result is empty if the offset is unknown. It is also empty if the connector's settings make the slot advance independently of the offsets, as Debezium's {@code lsn.flush.mode} can.
+   * that the connector may confirm to its slot. The result is empty if the offset is unknown. It is
+   * also empty if the connector's settings make the slot advance independently of the offsets, as
+   * Debezium's {@code lsn.flush.mode} can.
    */
   Optional<Lsn> committed(String connector, ConnectorSettings settings, TimeLeft time) {
     return settings.confirmsByOffsets()

@@ -60,7 +60,8 @@ record ConnectorSettings(ConnectorModel model) {
   /**
    * Whether the connector confirms to its slot only the LSNs that Connect has stored as offsets.
    * This holds for {@code OutboxCdcSource}, and for Debezium with the default values of {@code
-   * lsn.flush.mode} and {@code flush.lsn.source}. With other values, the slot's confirmed LSN is independent of the stored offsets, and may be ahead of them.
+   * lsn.flush.mode} and {@code flush.lsn.source}. With other values, the slot's confirmed LSN is
+   * independent of the stored offsets, and may be ahead of them.
    */
   boolean confirmsByOffsets() {
     return model.kind() == ConnectorModel.Kind.CDC

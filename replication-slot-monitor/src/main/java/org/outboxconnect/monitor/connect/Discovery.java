@@ -21,11 +21,12 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
 
 /**
  * The connectors of a Connect cluster that were found to read the monitored databases. A connector
- * belongs to a database only if its settings name the same host, port and database. A matching slot name is not enough, and neither is a placeholder such as {@code ${env:DB_HOST}}, because other services on a shared cluster use the same slot names and placeholders.
+ * belongs to a database only if its settings name the same host, port and database. A matching slot
+ * name is not enough, and neither is a placeholder such as {@code ${env:DB_HOST}}, because other
+ * services on a shared cluster use the same slot names and placeholders.
  *
- * <p>As an exception, {@link OffsetMatches}
- * can identify the connector of a one-table setup by comparing the connector's offset with the
- * server's WAL positions.
+ * <p>As an exception, {@link OffsetMatches} can identify the connector of a one-table setup by
+ * comparing the connector's offset with the server's WAL positions.
  *
  * @param connectors the connectors that certainly belong to a monitored database
  * @param problem why the list may be incomplete; null if it is complete
@@ -71,7 +72,9 @@ record Discovery(
         if (matches.contains(server.name(), name, settings)) {
           found.putIfAbsent(name, new Connector(name, server.name(), null));
         } else if (url.addresses().stream().noneMatch(address -> mayUse(settings, address))) {
-          // The connector's address differs from this server's address. Either the connector reads another server, or it reaches this server under another name. Such a connector is reported to the operator as a candidate only if no other connector is found.
+          // The connector's address differs from this server's address. Either the connector reads
+          // another server, or it reaches this server under another name. Such a connector is
+          // reported to the operator as a candidate only if no other connector is found.
           otherAddress.add(name);
         } else if (ConnectorModel.isReference(
                 settings.host() + settings.port() + settings.database())

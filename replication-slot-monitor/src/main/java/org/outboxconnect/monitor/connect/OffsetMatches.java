@@ -15,11 +15,16 @@ import org.outboxconnect.monitor.sample.StandaloneTable;
 
 /**
  * Identifies the connector of a one-table setup when the connector's settings do not show which
- * database it reads. That happens if the settings contain placeholders, or use a different host name than the monitor does.
+ * database it reads. That happens if the settings contain placeholders, or use a different host
+ * name than the monitor does.
  *
- * <p>This class uses the connector's offset instead, which is an LSN. If the connector reads a slot of a given server, the offset lies between that slot's confirmed LSN and the end of the server's WAL. If the connector reads another server, the offset is unrelated to those two LSNs. An offset in that range therefore counts as a <i>match</i> between the connector and the server.
+ * <p>This class uses the connector's offset instead, which is an LSN. If the connector reads a slot
+ * of a given server, the offset lies between that slot's confirmed LSN and the end of the server's
+ * WAL. If the connector reads another server, the offset is unrelated to those two LSNs. An offset
+ * in that range therefore counts as a <i>match</i> between the connector and the server.
  *
- * <p>A match is remembered, because a later fault can remove the slot or the offset, and the comparison could then not be repeated.
+ * <p>A match is remembered, because a later fault can remove the slot or the offset, and the
+ * comparison could then not be repeated.
  *
  * <p>Any thread may call {@link #see}. The other methods are for the thread that polls the cluster.
  */

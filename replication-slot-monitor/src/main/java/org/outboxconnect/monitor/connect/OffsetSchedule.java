@@ -14,7 +14,10 @@ import org.outboxconnect.monitor.sample.SlotSample;
  * rarely, because each request makes the Connect worker write several complete configurations to
  * its log.
  *
- * <p>An offset "fits" its slot if it lies between the slot's confirmed LSN and the end of WAL. While the connector's connection reads the slot, nobody else can recreate or advance the slot, or change the connector's offsets. So an offset that fits keeps fitting until that connection ends, and frequent requests are unnecessary. Not thread-safe.
+ * <p>An offset "fits" its slot if it lies between the slot's confirmed LSN and the end of WAL.
+ * While the connector's connection reads the slot, nobody else can recreate or advance the slot, or
+ * change the connector's offsets. So an offset that fits keeps fitting until that connection ends,
+ * and frequent requests are unnecessary. Not thread-safe.
  */
 final class OffsetSchedule {
 

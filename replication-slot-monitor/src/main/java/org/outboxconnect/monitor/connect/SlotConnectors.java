@@ -47,9 +47,12 @@ public final class SlotConnectors {
   }
 
   /**
-   * Passes the sample to each {@link ClusterWatch}, and then polls the connectors like {@link #read()}. The sample is the data that was just read from the database server.
- *
- * <p>A {@code ClusterWatch} polls one Connect cluster. It needs the sample if a connector's settings do not show which database the connector reads. It can then identify the connector by comparing the connector's offset with the slots in the sample.
+   * Passes the sample to each {@link ClusterWatch}, and then polls the connectors like {@link
+   * #read()}. The sample is the data that was just read from the database server.
+   *
+   * <p>A {@code ClusterWatch} polls one Connect cluster. It needs the sample if a connector's
+   * settings do not show which database the connector reads. It can then identify the connector by
+   * comparing the connector's offset with the slots in the sample.
    */
   public Map<String, ConnectSample> read(ServerSample sample) {
     clusters.forEach(cluster -> cluster.compareWith(server, sample));
@@ -57,9 +60,13 @@ public final class SlotConnectors {
   }
 
   /**
-   * Polls the connectors, and waits at most three seconds. If Kafka Connect has not answered by then, this method returns the states from an earlier poll.
- *
- * <p>Such an earlier state is returned without the connector's offset. The monitor warns of skipped events if a slot is ahead of its connector's offset. The slot may have advanced since the earlier state was requested, so a comparison with that state's offset could cause a false warning.
+   * Polls the connectors, and waits at most three seconds. If Kafka Connect has not answered by
+   * then, this method returns the states from an earlier poll.
+   *
+   * <p>Such an earlier state is returned without the connector's offset. The monitor warns of
+   * skipped events if a slot is ahead of its connector's offset. The slot may have advanced since
+   * the earlier state was requested, so a comparison with that state's offset could cause a false
+   * warning.
    *
    * @return the polled state of each connector, by slot name. A state that is more than three poll
    *     intervals old is left out.

@@ -16,9 +16,12 @@ import org.outboxconnect.monitor.sample.ConnectSample.Task;
 import org.outboxconnect.monitor.sample.Reading;
 
 /**
- * Restarts the failed tasks of one Kafka Connect cluster, with exponential backoff and a limit on consecutive attempts.
+ * Restarts the failed tasks of one Kafka Connect cluster, with exponential backoff and a limit on
+ * consecutive attempts.
  *
- * <p>A task is never restarted if its slot is lost, missing or ahead of the connector's offsets. After a restart, the task would resume at a later LSN and silently skip events. The task is left failed instead, so that operators can see the problem.
+ * <p>A task is never restarted if its slot is lost, missing or ahead of the connector's offsets.
+ * After a restart, the task would resume at a later LSN and silently skip events. The task is left
+ * failed instead, so that operators can see the problem.
  *
  * <p>Not thread-safe, except for {@link #restarts}.
  */

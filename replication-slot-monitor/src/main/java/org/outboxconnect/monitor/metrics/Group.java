@@ -25,8 +25,10 @@ import org.jspecify.annotations.Nullable;
  * Defines the metrics about one kind of object, such as a slot or a server. All metrics of a group
  * share the labels that identify the object.
  *
- * <p>An object is <i>stale</i> if its server has not been polled successfully for several intervals. A metric that reports a measurement is omitted while the object is stale or the value is unknown. A metric that reports a state keeps its last value while the object is stale, so that an alert about a
- * lost slot does not resolve when the server goes down.
+ * <p>An object is <i>stale</i> if its server has not been polled successfully for several
+ * intervals. A metric that reports a measurement is omitted while the object is stale or the value
+ * is unknown. A metric that reports a state keeps its last value while the object is stale, so that
+ * an alert about a lost slot does not resolve when the server goes down.
  *
  * @param <T> the type of the measured object
  */

@@ -57,7 +57,9 @@ public final class CdcTask extends SourceTask {
   public CdcTask() {}
 
   /**
-   * Opens a database connection with the connector's login. {@code OutboxCdcSource} calls this method too, for example to listen on the {@code RestartChannel}. A task uses that channel to ask its connector for a restart, by sending a PostgreSQL notification.
+   * Opens a database connection with the connector's login. {@code OutboxCdcSource} calls this
+   * method too, for example to listen on the {@code RestartChannel}. A task uses that channel to
+   * ask its connector for a restart, by sending a PostgreSQL notification.
    */
   public static Connection connect(CdcConfig config) throws SQLException {
     return CdcConnection.connect(config, config.driverProperties());

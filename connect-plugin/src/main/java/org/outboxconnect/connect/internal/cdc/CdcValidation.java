@@ -101,11 +101,14 @@ public final class CdcValidation {
   }
 
   /**
-   * Returns the settings that the task can use with the installed outbox schema. Normally these are the given settings.
- *
- * <p>The setting {@code on.violation=park} needs a schema that can store a parked event. If the schema is too old for that, this method changes the value to {@code fail}, so an event that cannot be sent fails the task. The value is replaced instead of rejected, because
-   * whoever deploys the connector may not know the schema's version. Once the schema has been
-   * migrated, {@link RecoveryWatch} restarts the task, and the new task uses {@code park}.
+   * Returns the settings that the task can use with the installed outbox schema. Normally these are
+   * the given settings.
+   *
+   * <p>The setting {@code on.violation=park} needs a schema that can store a parked event. If the
+   * schema is too old for that, this method changes the value to {@code fail}, so an event that
+   * cannot be sent fails the task. The value is replaced instead of rejected, because whoever
+   * deploys the connector may not know the schema's version. Once the schema has been migrated,
+   * {@link RecoveryWatch} restarts the task, and the new task uses {@code park}.
    */
   static Map<String, String> withPossiblePolicy(Map<String, String> settings) {
     CdcConfig config = new CdcConfig(settings);

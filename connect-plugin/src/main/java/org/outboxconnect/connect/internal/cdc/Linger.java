@@ -24,7 +24,9 @@ final class Linger {
   static final int RECORDS = 1_500;
 
   /**
-   * A poll that returns at least this many records counts as large. During a delay, the producer's thread waits for the records of the task's next poll. After a large poll, a slow machine needs more time to complete the next one, so the delay may then last longer.
+   * A poll that returns at least this many records counts as large. During a delay, the producer's
+   * thread waits for the records of the task's next poll. After a large poll, a slow machine needs
+   * more time to complete the next one, so the delay may then last longer.
    */
   private static final int LARGE_POLL = 256;
 

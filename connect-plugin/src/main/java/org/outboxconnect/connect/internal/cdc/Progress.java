@@ -41,7 +41,9 @@ final class Progress {
       counters.counter("possible-gaps-total", "Possible gaps that outbox_status has shown");
 
   /**
-   * The position of the last record handed to the task's send queue, the {@code SendGate}. The task waits for Kafka to acknowledge that record before it reconnects. At the start of a new session, this is therefore the position of a record that Kafka has acknowledged.
+   * The position of the last record handed to the task's send queue, the {@code SendGate}. The task
+   * waits for Kafka to acknowledge that record before it reconnects. At the start of a new session,
+   * this is therefore the position of a record that Kafka has acknowledged.
    */
   Position sent = Position.NONE;
 

@@ -19,22 +19,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Restarts a failed CDC task once the problem in the database is fixed or has changed. Connect itself never restarts a failed task, and never updates the error in the task's status.
+ * Restarts a failed CDC task once the problem in the database is fixed or has changed. Connect
+ * itself never restarts a failed task, and never updates the error in the task's status.
  *
- * <p>A CDC task checks the database regularly, and fails if those checks keep failing. This class runs the same checks in the connector. When failed checks pass again, it restarts the task so that delivery resumes. It also restarts the task when the checks fail for another reason than before, so that the task's status shows the current error. This class cannot miss a failure: it runs the checks once per heartbeat interval, and a task fails only after its checks have failed for two intervals.
+ * <p>A CDC task checks the database regularly, and fails if those checks keep failing. This class
+ * runs the same checks in the connector. When failed checks pass again, it restarts the task so
+ * that delivery resumes. It also restarts the task when the checks fail for another reason than
+ * before, so that the task's status shows the current error. This class cannot miss a failure: it
+ * runs the checks once per heartbeat interval, and a task fails only after its checks have failed
+ * for two intervals.
  *
  * <p>After a password change, the running connector still has the old password, so this class
  * cannot log in to run the checks. It then watches the task's offset instead, and restarts the task
  * if that offset stops changing. The restart helps because a new task gets the current password
- * from its config provider. <p>If the connector logs in with a token, this class handles a rejected token like an outdated password. A restart can help here too, because the authentication plugin may need a new secret from a config provider.
+ * from its config provider.
+ *
+ * <p>If the connector logs in with a token, this class handles a rejected token like an outdated
+ * password. A restart can help here too, because the authentication plugin may need a new secret
+ * from a config provider.
  */
 public final class RecoveryWatch implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(RecoveryWatch.class);
 
   /**
-   * The number of rejected logins between two reads of the task's offset. With the default intervals, Connect commits the offset of a working task
-   * twice between two such reads. An unchanged offset therefore means that the task has stalled.
+   * The number of rejected logins between two reads of the task's offset. With the default
+   * intervals, Connect commits the offset of a working task twice between two such reads. An
+   * unchanged offset therefore means that the task has stalled.
    */
   private static final int CHECKS_PER_OFFSET = 30;
 

@@ -136,9 +136,14 @@ final class Relay {
   }
 
   /**
-   * Whether the relay has been blocked for long enough to fail the task. The relay is blocked while its checks of the database find a problem that an operator has to fix, such as a missing privilege.
- *
- * <p>The task does not fail at once, for two reasons. First, an operator may be in the middle of a repair. Second, {@link RecoveryWatch} needs time to see the problem. That class runs the same checks periodically in the connector, and restarts the task when checks that have failed pass again.
+   * Whether the relay has been blocked for long enough to fail the task. The relay is blocked while
+   * its checks of the database find a problem that an operator has to fix, such as a missing
+   * privilege.
+   *
+   * <p>The task does not fail at once, for two reasons. First, an operator may be in the middle of
+   * a repair. Second, {@link RecoveryWatch} needs time to see the problem. That class runs the same
+   * checks periodically in the connector, and restarts the task when checks that have failed pass
+   * again.
    */
   private boolean hasBeenBlockedTooLong() {
     if (blockedSince == null) {

@@ -95,7 +95,10 @@ final class RelaySource implements EventSource {
   }
 
   /**
-   * Returns the records to send, and notes each payload's format in a header of its record. Only test events can be left out. {@code outboxctl} writes such events to check delivery. If the producer could not write to a test event's topic, that event would block all other events. A test event is therefore left out if the producer may be unable to write to its topic.
+   * Returns the records to send, and notes each payload's format in a header of its record. Only
+   * test events can be left out. {@code outboxctl} writes such events to check delivery. If the
+   * producer could not write to a test event's topic, that event would block all other events. A
+   * test event is therefore left out if the producer may be unable to write to its topic.
    */
   private List<SourceRecord> admit(List<SourceRecord> records, Delivery delivery)
       throws InterruptedException {
@@ -115,10 +118,14 @@ final class RelaySource implements EventSource {
   }
 
   /**
-   * Receives the outcome of sending a record, and checks whether an SMT has routed the record to an unexpected topic. A connector that parks events has to know each event's topic before the SMTs run. If such a connector's record has reached another topic, the next call of {@link #fillGate} therefore fails the task.
- *
- * <p>This method does not tell the relay that Kafka has acknowledged the record. The relay learns that from the {@code Receipt} that the task's send queue, the {@code
-   * SendGate}, returns for each batch.
+   * Receives the outcome of sending a record, and checks whether an SMT has routed the record to an
+   * unexpected topic. A connector that parks events has to know each event's topic before the SMTs
+   * run. If such a connector's record has reached another topic, the next call of {@link #fillGate}
+   * therefore fails the task.
+   *
+   * <p>This method does not tell the relay that Kafka has acknowledged the record. The relay learns
+   * that from the {@code Receipt} that the task's send queue, the {@code SendGate}, returns for
+   * each batch.
    */
   @Override
   public void settled(

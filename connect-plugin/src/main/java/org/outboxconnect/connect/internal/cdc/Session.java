@@ -47,7 +47,9 @@ final class Session implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Session.class);
 
   /**
-   * The pause between two batches of safety copies that are restored or deleted. A background job processes the batches on a database connection that it shares with the task's thread. The pause lets the task's thread use that connection.
+   * The pause between two batches of safety copies that are restored or deleted. A background job
+   * processes the batches on a database connection that it shares with the task's thread. The pause
+   * lets the task's thread use that connection.
    */
   private static final long SETTLE_PAUSE_MILLIS = 5;
 
@@ -96,7 +98,10 @@ final class Session implements AutoCloseable {
     Findings checked = store.register();
     findings = checked;
     store.probes().beginRound();
-    // Make sure that nobody is reading the slot; this call throws if the slot is in use. The check has to come before takeSpilled, below, which makes this session the only reader of the spilled changes. If another task were still streaming the slot, takeSpilled would end that task's session.
+    // Make sure that nobody is reading the slot; this call throws if the slot is in use. The check
+    // has to come before takeSpilled, below, which makes this session the only reader of the
+    // spilled changes. If another task were still streaming the slot, takeSpilled would end that
+    // task's session.
     store.slot().idlePosition();
     // If the slot has lost events, for example because it was recreated, restore those events from
     // their safety copies. This is done before streaming, because the lost events precede all
@@ -150,7 +155,16 @@ final class Session implements AutoCloseable {
     }
     return switch (HeldSince.of(offset, store, checked, id)) {
       case NOTHING -> offset;
-      // Events have been added to outbox_held since this offset was created, so the held events may be in the wrong order. When the slot redelivers an event that is already held, that event moves to the end of outbox_held. Suppose that events A and B of one aggregate are held, and that an earlier session resumed at a position before A. That session read A, moved A behind B, and ended before it read B. Resuming at the stored offset could skip B, and leave A behind B. So ignore the offset. The slot then redelivers both events, which restores their order. With exactly-once delivery, every session has resumed at the stored offset and not before it, so the order is intact and the offset is kept. The exception is isBesideSpill, which means that a session began with this same offset while spilled changes were waiting. Such an offset does not prove that the spilled changes were sent, so it is ignored too.
+      // Events have been added to outbox_held since this offset was created, so the held events may
+      // be in the wrong order. When the slot redelivers an event that is already held, that event
+      // moves to the end of outbox_held. Suppose that events A and B of one aggregate are held, and
+      // that an earlier session resumed at a position before A. That session read A, moved A behind
+      // B, and ended before it read B. Resuming at the stored offset could skip B, and leave A
+      // behind B. So ignore the offset. The slot then redelivers both events, which restores their
+      // order. With exactly-once delivery, every session has resumed at the stored offset and not
+      // before it, so the order is intact and the offset is kept. The exception is isBesideSpill,
+      // which means that a session began with this same offset while spilled changes were waiting.
+      // Such an offset does not prove that the spilled changes were sent, so it is ignored too.
       case APPENDED -> config.requiresExactlyOnce() && !isBesideSpill ? offset : Position.NONE;
       case UNDONE ->
           slot.rejectOffset(
@@ -208,9 +222,12 @@ final class Session implements AutoCloseable {
   }
 
   /**
-   * Runs one round of periodic work, in three steps: it checks the database, writes a heartbeat, and restores or deletes safety copies. If a step cannot get a lock, the round ends
-   * early, because each step relies on those before it. If the rounds keep ending early, no
-   * heartbeats are written. The writers learn from heartbeats how far Kafka has acknowledged the events. Without heartbeats, they assume that the relay has fallen behind, and start to store safety copies. No copy is deleted until a round gets to its last step again.
+   * Runs one round of periodic work, in three steps: it checks the database, writes a heartbeat,
+   * and restores or deletes safety copies. If a step cannot get a lock, the round ends early,
+   * because each step relies on those before it. If the rounds keep ending early, no heartbeats are
+   * written. The writers learn from heartbeats how far Kafka has acknowledged the events. Without
+   * heartbeats, they assume that the relay has fallen behind, and start to store safety copies. No
+   * copy is deleted until a round gets to its last step again.
    */
   private void heartbeat(long acknowledgedMicros) throws SQLException, InterruptedException {
     isCheckSkipped = !store.runUnlessLocked(this::check);

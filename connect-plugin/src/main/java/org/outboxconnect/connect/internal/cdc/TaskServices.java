@@ -34,7 +34,8 @@ record TaskServices(
     @Nullable Parking parking) {
 
   /**
-   * Opens connections to the configured address of the PostgreSQL primary. Two connections to that address may reach different servers, for example if a failover happens between them.
+   * Opens connections to the configured address of the PostgreSQL primary. Two connections to that
+   * address may reach different servers, for example if a failover happens between them.
    */
   interface Database {
     CdcStore connect() throws SQLException;

@@ -9,9 +9,20 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.internal.engine.Refusal;
 
 /**
- * The list of records that a task's {@code poll} returns to Connect. Connect transforms and sends each record before it asks the list's iterator for the next one. The iterator therefore knows which record Connect is working on.
+ * The list of records that a task's {@code poll} returns to Connect. Connect transforms and sends
+ * each record before it asks the list's iterator for the next one. The iterator therefore knows
+ * which record Connect is working on.
  *
- * <p>Connect normally iterates over all the records. There are three exceptions: <ul> <li>After a retriable error, Connect stops iterating, and later continues with a {@link #subList} of the remaining records. <li>This class can end the batch early. The iterator then reports that no records remain. <li>If the task fails, Connect abandons the batch. Connect does not tell the task about the failure, and does not call {@code poll} again. {@link #unfinished} shows at which record Connect has stopped. </ul>
+ * <p>Connect normally iterates over all the records. There are three exceptions:
+ *
+ * <ul>
+ *   <li>After a retriable error, Connect stops iterating, and later continues with a {@link
+ *       #subList} of the remaining records.
+ *   <li>This class can end the batch early. The iterator then reports that no records remain.
+ *   <li>If the task fails, Connect abandons the batch. Connect does not tell the task about the
+ *       failure, and does not call {@code poll} again. {@link #unfinished} shows at which record
+ *       Connect has stopped.
+ * </ul>
  */
 final class Batch extends AbstractList<SourceRecord> {
 
@@ -47,9 +58,13 @@ final class Batch extends AbstractList<SourceRecord> {
   }
 
   /**
-   * Notes that the producer or Kafka has refused a record. If the cause is an outage, the batch ends early. An outage is a problem that does not lie in the record itself, so any other record for the topic would have been refused too.
- *
- * <p>Suppose that record A is refused during an outage, and that the batch continued with record B. The send of B could block while the producer waits for metadata, and so could each further send. If the outage ended during that wait, B would reach Kafka before A.
+   * Notes that the producer or Kafka has refused a record. If the cause is an outage, the batch
+   * ends early. An outage is a problem that does not lie in the record itself, so any other record
+   * for the topic would have been refused too.
+   *
+   * <p>Suppose that record A is refused during an outage, and that the batch continued with record
+   * B. The send of B could block while the producer waits for metadata, and so could each further
+   * send. If the outage ended during that wait, B would reach Kafka before A.
    */
   void refused(Refusal latest) {
     refusal = latest;

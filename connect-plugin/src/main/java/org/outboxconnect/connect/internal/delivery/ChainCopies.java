@@ -28,11 +28,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tries a failed record on a second instance of the connector's SMTs and converters, without sending the record. The task thereby learns which exception the record causes, and when a retry can succeed. The SMTs and converters are called the <i>chain</i>, and their second instance is a {@link ChainCopy}. A trial is called a <i>probe</i> here; it is unrelated to the CDC relay's probe rows.
+ * Tries a failed record on a second instance of the connector's SMTs and converters, without
+ * sending the record. The task thereby learns which exception the record causes, and when a retry
+ * can succeed. The SMTs and converters are called the <i>chain</i>, and their second instance is a
+ * {@link ChainCopy}. A trial is called a <i>probe</i> here; it is unrelated to the CDC relay's
+ * probe rows.
  *
- * <p>Closing an SMT can close resources that all its instances share, so closing the copy could break the chain that Connect uses. This class therefore keeps the copy until the task stops.
+ * <p>Closing an SMT can close resources that all its instances share, so closing the copy could
+ * break the chain that Connect uses. This class therefore keeps the copy until the task stops.
  *
- * <p>A probe runs on a separate thread, so that this class can abandon the probe if it hangs. Only then is the copy replaced. Thread-safe.
+ * <p>A probe runs on a separate thread, so that this class can abandon the probe if it hangs. Only
+ * then is the copy replaced. Thread-safe.
  */
 final class ChainCopies implements ChainProbe {
 
@@ -139,7 +145,9 @@ final class ChainCopies implements ChainProbe {
   }
 
   /**
-   * Passes a record through a copy of the chain. If the copy cannot be created and configured, this method reports no diagnosis. Such a failure says nothing about the record, because the cause may be a plugin that does not allow a second instance.
+   * Passes a record through a copy of the chain. If the copy cannot be created and configured, this
+   * method reports no diagnosis. Such a failure says nothing about the record, because the cause
+   * may be a plugin that does not allow a second instance.
    *
    * @param soFar receives the diagnosis so far, after each stage of the probe. If the probe hangs,
    *     the caller uses the last diagnosis that it has received
@@ -150,7 +158,9 @@ final class ChainCopies implements ChainProbe {
       copy.configure();
       soFar.accept(HANGS);
       Diagnosis first = attempt(copy, record);
-      // REPEATED means that the record has failed without a network error, which suggests that the record itself is at fault. But on the first attempt, a plugin can hide a broken connection behind an exception of its own. So try a second time before reporting REPEATED.
+      // REPEATED means that the record has failed without a network error, which suggests that the
+      // record itself is at fault. But on the first attempt, a plugin can hide a broken connection
+      // behind an exception of its own. So try a second time before reporting REPEATED.
       soFar.accept(first.kind() == Kind.REPEATED ? attempt(copy, record) : first);
     } catch (Exception | LinkageError e) {
       LOG.warn("Cannot copy the SMTs and converters to try an event: {}", diagnosisOf(e).cause());

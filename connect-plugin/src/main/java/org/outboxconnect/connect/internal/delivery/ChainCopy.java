@@ -25,13 +25,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A second set of instances of a connector's SMTs and converters. A task runs a record through this copy, without sending the record, to learn whether and why the record fails.
+ * A second set of instances of a connector's SMTs and converters. A task runs a record through this
+ * copy, without sending the record, to learn whether and why the record fails.
  *
- * <p>The instances that Connect uses cannot serve that purpose. Connect does not show their exceptions to the task, and retrying a record on those instances can fail the task.
+ * <p>The instances that Connect uses cannot serve that purpose. Connect does not show their
+ * exceptions to the task, and retrying a record on those instances can fail the task.
  *
- * <p>The copy leaves out a
- * converter that is configured only in the worker's properties, because the task cannot see those
- * properties.
+ * <p>The copy leaves out a converter that is configured only in the worker's properties, because
+ * the task cannot see those properties.
  */
 final class ChainCopy implements AutoCloseable {
 
@@ -73,7 +74,9 @@ final class ChainCopy implements AutoCloseable {
 
   /**
    * Creates and configures the SMTs and converters that this copy does not have yet. After a
-   * failure, the next call begins with the plugin that has failed. The failed instance is dropped without being closed. Closing it could close resources that all instances of the plugin share, including the instance that Connect is using.
+   * failure, the next call begins with the plugin that has failed. The failed instance is dropped
+   * without being closed. Closing it could close resources that all instances of the plugin share,
+   * including the instance that Connect is using.
    */
   void configure() throws ReflectiveOperationException {
     while (!missing.isEmpty()) {

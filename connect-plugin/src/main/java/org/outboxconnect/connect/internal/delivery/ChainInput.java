@@ -4,9 +4,13 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a copy of the last record that Connect has taken from the task to pass to the SMTs. Some SMTs modify their input. If the record then fails, the task needs the unmodified record to diagnose or park it, so this class undoes the modifications from the copy.
+ * Keeps a copy of the last record that Connect has taken from the task to pass to the SMTs. Some
+ * SMTs modify their input. If the record then fails, the task needs the unmodified record to
+ * diagnose or park it, so this class undoes the modifications from the copy.
  *
- * <p>When the task sends an event that Kafka may refuse, it sends no later record until the outcome is known. The record to diagnose or park is therefore always the last one, and one copy is enough.
+ * <p>When the task sends an event that Kafka may refuse, it sends no later record until the outcome
+ * is known. The record to diagnose or park is therefore always the last one, and one copy is
+ * enough.
  */
 final class ChainInput {
 

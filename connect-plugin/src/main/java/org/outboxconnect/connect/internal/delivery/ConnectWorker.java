@@ -9,11 +9,21 @@ import org.outboxconnect.relay.internal.engine.Refusal;
 /**
  * Infers what the Connect worker is doing with a task's records, because Connect's API does not
  * tell the task. This class, {@link Batch} and {@link ProducerLink} are the only code that depends
- * on how Connect is implemented. This class only observes, and decides nothing. Any thread may call the methods that only read the state.
+ * on how Connect is implemented. This class only observes, and decides nothing. Any thread may call
+ * the methods that only read the state.
  *
- * <p>Connect calls the task's {@code commitRecord} without metadata for a record that it has not published, and gives no reason. This class tells three cases apart: <ul> <li>The record was <i>skipped</i>: an SMT or a converter has thrown an exception for it, and Connect has continued with the next record. <li>The record was <i>dropped</i>: an SMT has filtered it out, without an exception. <li>The record was <i>refused</i> by the producer or the broker. </ul>
+ * <p>Connect calls the task's {@code commitRecord} without metadata for a record that it has not
+ * published, and gives no reason. This class tells three cases apart:
  *
- * <p>Each inference, its reason and its test are in docs/development/rationale.md#what-does-the-task-infer-about-connect.
+ * <ul>
+ *   <li>The record was <i>skipped</i>: an SMT or a converter has thrown an exception for it, and
+ *       Connect has continued with the next record.
+ *   <li>The record was <i>dropped</i>: an SMT has filtered it out, without an exception.
+ *   <li>The record was <i>refused</i> by the producer or the broker.
+ * </ul>
+ *
+ * <p>Each inference, its reason and its test are in
+ * docs/development/rationale.md#what-does-the-task-infer-about-connect.
  */
 final class ConnectWorker {
 
@@ -53,7 +63,8 @@ final class ConnectWorker {
   }
 
   /**
-   * Whether the caller runs on the task's thread. Only an exactly-once worker calls the task's {@code commit} on that thread, so such a call shows that a Kafka transaction has ended.
+   * Whether the caller runs on the task's thread. Only an exactly-once worker calls the task's
+   * {@code commit} on that thread, so such a call shows that a Kafka transaction has ended.
    */
   boolean isTaskThread() {
     return Thread.currentThread().equals(taskThread);
@@ -109,7 +120,10 @@ final class ConnectWorker {
       return;
     }
     double count = taskErrors.value(SKIPPED);
-    // A higher count normally shows that the record was skipped. But suppose that Connect cancels the task while it is retrying a record. Every version of Connect then gives up that record, and also removes the metric. A missing or lower count, or a closed producer, shows such a cancellation, so the record counts as skipped in these cases too.
+    // A higher count normally shows that the record was skipped. But suppose that Connect cancels
+    // the task while it is retrying a record. Every version of Connect then gives up that record,
+    // and also removes the metric. A missing or lower count, or a closed producer, shows such a
+    // cancellation, so the record counts as skipped in these cases too.
     isCancelled |=
         (Double.isNaN(count) && countsSkipped)
             || count < skippedRecords
@@ -119,7 +133,10 @@ final class ConnectWorker {
   }
 
   /**
-   * Whether Connect is skipping the current record, because an SMT or a converter has thrown an exception that Connect tolerates. Before version 4.0, Connect always tolerates a {@code RetriableException}. The task needs this method because {@code commitRecord} reports a skipped record exactly like a record that a filter has dropped.
+   * Whether Connect is skipping the current record, because an SMT or a converter has thrown an
+   * exception that Connect tolerates. Before version 4.0, Connect always tolerates a {@code
+   * RetriableException}. The task needs this method because {@code commitRecord} reports a skipped
+   * record exactly like a record that a filter has dropped.
    */
   boolean isSkipping() {
     return hasSkippedCurrent && isTaskThread() && unfinished() != null;
@@ -172,9 +189,19 @@ final class ConnectWorker {
   }
 
   /**
-   * Returns why a record was not published, after {@code commitRecord} has reported it without metadata. The result says whether the cause is an <i>outage</i>, which is a problem that would affect any record of the topic.
- *
- * <p>{@code OutboxInterceptor} supplies the producer's error. Without the interceptor, this method has to guess. It assumes an outage only if both of these conditions hold: <ul> <li>{@code commitRecord} runs on a thread other than the task's, which suggests that the refusal came from the broker. A record that is reported on the task's thread has never reached the broker. <li>The record is too small to have been refused for its size ({@code isSmall}). </ul>
+   * Returns why a record was not published, after {@code commitRecord} has reported it without
+   * metadata. The result says whether the cause is an <i>outage</i>, which is a problem that would
+   * affect any record of the topic.
+   *
+   * <p>{@code OutboxInterceptor} supplies the producer's error. Without the interceptor, this
+   * method has to guess. It assumes an outage only if both of these conditions hold:
+   *
+   * <ul>
+   *   <li>{@code commitRecord} runs on a thread other than the task's, which suggests that the
+   *       refusal came from the broker. A record that is reported on the task's thread has never
+   *       reached the broker.
+   *   <li>The record is too small to have been refused for its size ({@code isSmall}).
+   * </ul>
    */
   Refusal takeRefusal(boolean isSmall) {
     Refusal refusal =
@@ -190,7 +217,11 @@ final class ConnectWorker {
    * Whether Connect has closed the producer, which it does when it has given up waiting for a task.
    */
   boolean hasClosedProducer() {
-    // The interceptor knows for certain whether the producer is closed. Without the interceptor, check whether the producer's metrics have disappeared, because closing a producer removes them. That check can be wrong after a restart of the task. The old and the new producer use the same metric names, so an old producer that closes late removes the new producer's metrics.
+    // The interceptor knows for certain whether the producer is closed. Without the interceptor,
+    // check whether the producer's metrics have disappeared, because closing a producer removes
+    // them. That check can be wrong after a restart of the task. The old and the new producer use
+    // the same metric names, so an old producer that closes late removes the new producer's
+    // metrics.
     return link != null ? link.isClosed() : hadMetrics && Double.isNaN(metrics.errors());
   }
 

@@ -11,14 +11,19 @@ import org.outboxconnect.connect.internal.delivery.policy.Observation.Passed;
 import org.outboxconnect.connect.internal.delivery.policy.Suspects;
 
 /**
- * Tracks which records have got through this task's SMTs and converters. An event or a heartbeat that Kafka has acknowledged is evidence that the SMTs and converters work. This class also tracks the events that Connect has skipped because an SMT or a converter threw an exception. Thread-safe.
+ * Tracks which records have got through this task's SMTs and converters. An event or a heartbeat
+ * that Kafka has acknowledged is evidence that the SMTs and converters work. This class also tracks
+ * the events that Connect has skipped because an SMT or a converter threw an exception.
+ * Thread-safe.
  */
 final class Deliveries {
 
   private static final int MAX_TOPICS = 10_000;
 
   /**
-   * The events of one topic that Connect has skipped in succession since an event was last delivered to that topic. This record holds their IDs, and the diagnosis of why the last of them failed.
+   * The events of one topic that Connect has skipped in succession since an event was last
+   * delivered to that topic. This record holds their IDs, and the diagnosis of why the last of them
+   * failed.
    */
   private record Skips(Set<String> inARow, Diagnosis last) {}
 

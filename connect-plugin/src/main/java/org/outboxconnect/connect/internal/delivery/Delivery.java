@@ -26,7 +26,18 @@ import org.slf4j.LoggerFactory;
  * calls the {@link EventSource} to get records and to report their outcomes. The records wait in
  * the <i>gate</i>, the {@link SendGate}, until Connect may send them.
  *
- * <p>If a task fails or gets stuck, it can ask its connector for a restart, and pass its findings on to the new task in a {@link History}. The comments below use these terms: <ul> <li>A <i>suspect</i> is an event at which an earlier task has failed. The new task sends no later event until the suspect's outcome is known, so that it can park the suspect after a new failure without breaking the order. <li>A topic is <i>held</i> while all its events have to wait, for example because the topic does not exist. <li>To <i>probe</i> an event is to try it on a copy of the SMTs and converters; see {@link ChainProbe}. </ul>
+ * <p>If a task fails or gets stuck, it can ask its connector for a restart, and pass its findings
+ * on to the new task in a {@link History}. The comments below use these terms:
+ *
+ * <ul>
+ *   <li>A <i>suspect</i> is an event at which an earlier task has failed. The new task sends no
+ *       later event until the suspect's outcome is known, so that it can park the suspect after a
+ *       new failure without breaking the order.
+ *   <li>A topic is <i>held</i> while all its events have to wait, for example because the topic
+ *       does not exist.
+ *   <li>To <i>probe</i> an event is to try it on a copy of the SMTs and converters; see {@link
+ *       ChainProbe}.
+ * </ul>
  */
 public final class Delivery {
 
@@ -66,7 +77,8 @@ public final class Delivery {
    * Creates the delivery, and starts watching for stalls, which are records that Kafka does not
    * acknowledge for a long time.
    *
-   * @throws ConnectException if the previous task was blocked by a missing topic, and this task cannot hold that topic's events in order to continue with the other topics
+   * @throws ConnectException if the previous task was blocked by a missing topic, and this task
+   *     cannot hold that topic's events in order to continue with the other topics
    */
   Delivery(
       ConnectorModel connector,
@@ -109,7 +121,9 @@ public final class Delivery {
   }
 
   /**
-   * Whether the task can predict each record's final topic before the SMTs have run. A CDC task with {@code on.violation=park} always relies on its prediction, because such a task fails if an SMT chooses another topic.
+   * Whether the task can predict each record's final topic before the SMTs have run. A CDC task
+   * with {@code on.violation=park} always relies on its prediction, because such a task fails if an
+   * SMT chooses another topic.
    */
   private boolean knowsTopics() {
     return source.resends()
@@ -174,7 +188,10 @@ public final class Delivery {
   }
 
   /**
-   * Whether it is too early to send this event, because it is a suspect and this task has not delivered any event yet. If the suspect failed again at this point, the task could not tell whether the suspect is at fault, or whether every event would fail. The caller should therefore send another event first.
+   * Whether it is too early to send this event, because it is a suspect and this task has not
+   * delivered any event yet. If the suspect failed again at this point, the task could not tell
+   * whether the suspect is at fault, or whether every event would fail. The caller should therefore
+   * send another event first.
    */
   public boolean isPremature(SourceRecord record) {
     return isSuspect(record)
@@ -201,7 +218,10 @@ public final class Delivery {
   }
 
   /**
-   * Treats this event as probed. Call this method for an event that the SMTs may have seen in an earlier task. An SMT that drops duplicates could take such an event for a duplicate. So if an SMT drops a probed event, the task does not assume that the event was meant to be filtered out; see {@link ProbedEvents}.
+   * Treats this event as probed. Call this method for an event that the SMTs may have seen in an
+   * earlier task. An SMT that drops duplicates could take such an event for a duplicate. So if an
+   * SMT drops a probed event, the task does not assume that the event was meant to be filtered out;
+   * see {@link ProbedEvents}.
    */
   public void noteProbed(SourceRecord record) {
     probed.add(record);
@@ -216,11 +236,22 @@ public final class Delivery {
   }
 
   /**
-   * Whether this topic may have to be held. If so, the task asks Kafka about the topic's state before it sends to the topic. The task always asks about a topic that has stopped an earlier task.
- *
- * <p>If the connector has SMTs, the task asks about no other topic. An SMT may change a record's topic, so the task does not know whether records really go to any other topic that it expects.
- *
- * <p>If the connector has no SMTs, the task asks about all topics in two cases: <ul> <li>Some topic has stopped an earlier task. The {@link History} has room for only a limited number of topics, so other topics with the same fault may be missing from it. <li>The task uses Kafka transactions. A record that gets stuck cannot be taken out of its transaction again, not even by a restart, so the task has to find the fault before it sends. </ul>
+   * Whether this topic may have to be held. If so, the task asks Kafka about the topic's state
+   * before it sends to the topic. The task always asks about a topic that has stopped an earlier
+   * task.
+   *
+   * <p>If the connector has SMTs, the task asks about no other topic. An SMT may change a record's
+   * topic, so the task does not know whether records really go to any other topic that it expects.
+   *
+   * <p>If the connector has no SMTs, the task asks about all topics in two cases:
+   *
+   * <ul>
+   *   <li>Some topic has stopped an earlier task. The {@link History} has room for only a limited
+   *       number of topics, so other topics with the same fault may be missing from it.
+   *   <li>The task uses Kafka transactions. A record that gets stuck cannot be taken out of its
+   *       transaction again, not even by a restart, so the task has to find the fault before it
+   *       sends.
+   * </ul>
    */
   private boolean mayBeHeld(String topic) {
     Map<String, History.Note> notes = supervisor.history().topics();
@@ -233,10 +264,14 @@ public final class Delivery {
 
   /**
    * Whether to send a test event, which {@code outboxctl} writes to check that events reach Kafka.
-   * A test event for a topic that the producer cannot write to would block every other event. So unless the task knows that the producer may write to that topic, the test event is skipped and reported as an error.
+   * A test event for a topic that the producer cannot write to would block every other event. So
+   * unless the task knows that the producer may write to that topic, the test event is skipped and
+   * reported as an error.
    */
   public boolean admitsTestEvent(SourceRecord record) throws InterruptedException {
-    // The task checks the topic through the producer's OutboxInterceptor. If the connector's settings do not list that interceptor, outboxctl has checked the broker instead, so the event is admitted without a check.
+    // The task checks the topic through the producer's OutboxInterceptor. If the connector's
+    // settings do not list that interceptor, outboxctl has checked the broker instead, so the event
+    // is admitted without a check.
     if (worker.link == null
         ? !connector.hasOutboxInterceptor()
         : worker.link.topics().canWrite(inspector.topic(record))) {
@@ -265,9 +300,15 @@ public final class Delivery {
 
   private List<SourceRecord> nextRecords() throws InterruptedException {
     worker.pollBegins();
-    // Connect normally reports a record that an SMT has dropped by calling commitRecord. But if an SMT drops all records of a Kafka transaction, Connect reports them only with the next transaction that contains a record, which may never come. So this method calls commitRecord itself, for the records that are still in flight although their transaction has ended.
+    // Connect normally reports a record that an SMT has dropped by calling commitRecord. But if an
+    // SMT drops all records of a Kafka transaction, Connect reports them only with the next
+    // transaction that contains a record, which may never come. So this method calls commitRecord
+    // itself, for the records that are still in flight although their transaction has ended.
     List<SourceRecord> dropped = gate.beginPoll();
-    // The list can be wrong if Connect has interrupted the last batch after a retriable error. If the task is paused at that point, Connect commits the transaction before it has sent the rest of the batch. The remaining records then look as if an SMT had dropped them, so report nothing after an interrupted batch.
+    // The list can be wrong if Connect has interrupted the last batch after a retriable error. If
+    // the task is paused at that point, Connect commits the transaction before it has sent the rest
+    // of the batch. The remaining records then look as if an SMT had dropped them, so report
+    // nothing after an interrupted batch.
     if (!worker.hasSplitBatch()) {
       dropped.forEach(record -> commitRecord(record, null));
     }

@@ -7,11 +7,16 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.delivery.policy.Suspects;
 
-/** Provides facts about a relay's records, such as their size and topic. The methods receive each record before the SMTs have transformed it, so some results are only predictions of what will be sent to Kafka. */
+/**
+ * Provides facts about a relay's records, such as their size and topic. The methods receive each
+ * record before the SMTs have transformed it, so some results are only predictions of what will be
+ * sent to Kafka.
+ */
 public interface EventInspector {
 
   /**
-   * Estimates the size in bytes of the record's key, payload and headers. The estimate can differ from the real size by a constant number of bytes. This method is called for every record.
+   * Estimates the size in bytes of the record's key, payload and headers. The estimate can differ
+   * from the real size by a constant number of bytes. This method is called for every record.
    */
   long size(SourceRecord record);
 

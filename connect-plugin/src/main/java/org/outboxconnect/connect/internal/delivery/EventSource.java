@@ -16,8 +16,8 @@ public interface EventSource {
   boolean fillGate() throws InterruptedException;
 
   /**
-   * Tells the relay whether a record has reached Kafka. This method is called before the {@link SendGate} can release a
-   * later record. Any thread may call it.
+   * Tells the relay whether a record has reached Kafka. This method is called before the {@link
+   * SendGate} can release a later record. Any thread may call it.
    *
    * @param metadata null if the record has not reached Kafka
    * @param refusal why the record has not reached Kafka; given only if the relay {@link #resends}
@@ -31,12 +31,16 @@ public interface EventSource {
   boolean resends();
 
   /**
-   * Returns how the record's event would be retried if the task parked it: automatically, or only by an operator. A third result says that the event is parked already, and that this attempt to send it is an automatic retry.
+   * Returns how the record's event would be retried if the task parked it: automatically, or only
+   * by an operator. A third result says that the event is parked already, and that this attempt to
+   * send it is an automatic retry.
    */
   Parking parkingOf(SourceRecord record);
 
   /**
-   * Parks the event that has caused the Kafka Connect task to fail, so that the restarted task can continue with other events. If the event cannot be parked, the restarted task fails at the same event again.
+   * Parks the event that has caused the Kafka Connect task to fail, so that the restarted task can
+   * continue with other events. If the event cannot be parked, the restarted task fails at the same
+   * event again.
    *
    * @param isInChain true if an SMT, a converter or the producer has failed; false if Kafka has
    *     refused the event
@@ -44,18 +48,25 @@ public interface EventSource {
   void park(SourceRecord record, String cause, boolean isInChain);
 
   /**
-   * Parks an event that an SMT may have dropped by mistake. Only the later events of the same aggregate wait for the parked event.
- *
- * <p>The mistake can follow a trial run, in which the task passes a failed event through a second instance of each SMT without sending it (see {@link ChainProbe}). Suppose that an SMT removes duplicates, and stores the event's ID during the trial run. When the task later sends the event, the SMT finds that ID and drops the event. Unless the event is parked, it is lost.
- *
- * <p>A relay that {@link #resends} does not need this call and never gets it, because such a relay parks every event that an SMT keeps dropping.
+   * Parks an event that an SMT may have dropped by mistake. Only the later events of the same
+   * aggregate wait for the parked event.
+   *
+   * <p>The mistake can follow a trial run, in which the task passes a failed event through a second
+   * instance of each SMT without sending it (see {@link ChainProbe}). Suppose that an SMT removes
+   * duplicates, and stores the event's ID during the trial run. When the task later sends the
+   * event, the SMT finds that ID and drops the event. Unless the event is parked, it is lost.
+   *
+   * <p>A relay that {@link #resends} does not need this call and never gets it, because such a
+   * relay parks every event that an SMT keeps dropping.
    */
   default void parkDropped(SourceRecord record) {}
 
   /**
    * Returns advice for operators on what to do about a record that Kafka has refused.
- *
- * <p>If a topic might refuse a record, the {@link SendGate} sends that record alone, which means that no later record follows until the outcome is known. If Kafka then does refuse the record, the task fails with an error message that names the event and ends with this advice.
+   *
+   * <p>If a topic might refuse a record, the {@link SendGate} sends that record alone, which means
+   * that no later record follows until the outcome is known. If Kafka then does refuse the record,
+   * the task fails with an error message that names the event and ends with this advice.
    */
   String remedyAfterRefusal();
 }

@@ -50,7 +50,10 @@ public final class Feedback {
   }
 
   /**
-   * Counts a record that Kafka has refused as a publish error, and also increments a separate counter of refusals. The producer's own error metric may include the same refusals. The task compares that metric with the counter to find out whether the producer has had errors that are not reported yet.
+   * Counts a record that Kafka has refused as a publish error, and also increments a separate
+   * counter of refusals. The producer's own error metric may include the same refusals. The task
+   * compares that metric with the counter to find out whether the producer has had errors that are
+   * not reported yet.
    */
   public void refusal(String cause) {
     refusals.incrementAndGet();

@@ -19,9 +19,23 @@ import org.outboxconnect.connect.internal.delivery.policy.Suspects;
  * tasks have learned about their failures. The request carries the history through the connector to
  * the restarted task.
  *
- * <p>During an upgrade, a connector and its tasks can be of different releases. The history must therefore pass through an older connector, and must not confuse an older task. For this reason, it is stored in the request's field {@code topics}, which older connectors pass on unchanged. Older tasks ignore that field if the request's reason is {@code METRICS} or {@code NEW_PRODUCER}, so this class writes only those two reasons.
+ * <p>During an upgrade, a connector and its tasks can be of different releases. The history must
+ * therefore pass through an older connector, and must not confuse an older task. For this reason,
+ * it is stored in the request's field {@code topics}, which older connectors pass on unchanged.
+ * Older tasks ignore that field if the request's reason is {@code METRICS} or {@code NEW_PRODUCER},
+ * so this class writes only those two reasons.
  *
- * <p>The field is a comma-separated list. It begins with the word {@code history} and the number of tasks in a row that have failed. Each further item has one of three forms: <ul> <li>{@code diagnosed-EVENT} names an event that a task has run through a copy of the SMTs, to find out why the event failed. <li>{@code suspect-TOPIC-EVENT} names a <i>suspect</i>, which is an event at which an earlier task has failed. <li>{@code FAULT-MILLIS-REPLICAS-TOPIC} is a {@link Note} about a topic's fault. It gives the kind of fault, its time, and the number of in-sync replicas that has proved too low. </ul>
+ * <p>The field is a comma-separated list. It begins with the word {@code history} and the number of
+ * tasks in a row that have failed. Each further item has one of three forms:
+ *
+ * <ul>
+ *   <li>{@code diagnosed-EVENT} names an event that a task has run through a copy of the SMTs, to
+ *       find out why the event failed.
+ *   <li>{@code suspect-TOPIC-EVENT} names a <i>suspect</i>, which is an event at which an earlier
+ *       task has failed.
+ *   <li>{@code FAULT-MILLIS-REPLICAS-TOPIC} is a {@link Note} about a topic's fault. It gives the
+ *       kind of fault, its time, and the number of in-sync replicas that has proved too low.
+ * </ul>
  */
 final class HistoryText {
 
@@ -39,7 +53,10 @@ final class HistoryText {
   private static final Pattern RELEASED_SUSPECTS = Pattern.compile("\\d{1,2},[A-Z]+(,\\w+,\\w+)*");
 
   /**
-   * How long a request's suspects and its number of failures are used. {@link #read} ignores both in an older request. The connector keeps passing the same request to its tasks until the connector itself restarts. Without this limit, a task that starts much later would still act on those old failures.
+   * How long a request's suspects and its number of failures are used. {@link #read} ignores both
+   * in an older request. The connector keeps passing the same request to its tasks until the
+   * connector itself restarts. Without this limit, a task that starts much later would still act on
+   * those old failures.
    */
   private static final long SUSPECT_MILLIS = 600_000;
 

@@ -14,10 +14,12 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.delivery.TopicLimits.Shape;
 
 /**
- * The records that the task has released to Connect, and that have no outcome yet. They come from the {@link SendGate}, which is the task's send queue. A record has an outcome once Kafka has acknowledged or refused it, or an SMT has dropped it.
+ * The records that the task has released to Connect, and that have no outcome yet. They come from
+ * the {@link SendGate}, which is the task's send queue. A record has an outcome once Kafka has
+ * acknowledged or refused it, or an SMT has dropped it.
  *
- * <p>A record is removed as soon as it has an outcome. The removal does not wait for the outcomes of earlier records, because those records can
- * stay in the producer for hours. Not thread-safe.
+ * <p>A record is removed as soon as it has an outcome. The removal does not wait for the outcomes
+ * of earlier records, because those records can stay in the producer for hours. Not thread-safe.
  */
 final class InFlight {
 

@@ -4,13 +4,19 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which earlier records may still be in flight when an event is parked or sent alone. A record is <i>in flight</i> if it has been sent, but its outcome is not known yet. If Kafka might refuse an event, {@link SendGate} sends that event <i>alone</i>, which means that no later record follows until the event's outcome is known.
+ * Decides which earlier records may still be in flight when an event is parked or sent alone. A
+ * record is <i>in flight</i> if it has been sent, but its outcome is not known yet. If Kafka might
+ * refuse an event, {@link SendGate} sends that event <i>alone</i>, which means that no later record
+ * follows until the event's outcome is known.
  *
  * <p>A heartbeat may always be in flight, but two kinds of earlier event must not be.
  *
- * <p>The first kind is an event of the same topic. A refusal from Kafka names only the topic, so it would not show which of the two events was refused.
+ * <p>The first kind is an event of the same topic. A refusal from Kafka names only the topic, so it
+ * would not show which of the two events was refused.
  *
- * <p>The second kind is an event of the same aggregate. Suppose that event A is still in flight when the later event B is parked, and that A is then not delivered. When the relay reads A again, it holds A behind the parked event B, which is the wrong order.
+ * <p>The second kind is an event of the same aggregate. Suppose that event A is still in flight
+ * when the later event B is parked, and that A is then not delivered. When the relay reads A again,
+ * it holds A behind the parked event B, which is the wrong order.
  *
  * @param heartbeatTopic null if the relay sends no heartbeats
  * @param knowsTopics false if an SMT may send events that were meant for different topics to the

@@ -14,8 +14,9 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel;
 
 /**
  * Owns a {@link ChainCopy} and the thread that calls it. The copy is a second instance of the
- * connector's SMTs and converters, on which records are tried without being sent. Connect calls the connector's real SMTs on a single thread, so this class does the same with the copy. The caller must submit
- * only one job at a time.
+ * connector's SMTs and converters, on which records are tried without being sent. Connect calls the
+ * connector's real SMTs on a single thread, so this class does the same with the copy. The caller
+ * must submit only one job at a time.
  */
 final class ProbeThread {
 
@@ -37,7 +38,9 @@ final class ProbeThread {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | RejectedExecutionException | TimeoutException reportedByTheJob) {
-      // There is nothing to report. The caller has stored a default result beforehand, and the job overwrites that result as it proceeds. If the job fails, is rejected or times out, the caller uses the result that was stored last.
+      // There is nothing to report. The caller has stored a default result beforehand, and the job
+      // overwrites that result as it proceeds. If the job fails, is rejected or times out, the
+      // caller uses the result that was stored last.
     }
   }
 

@@ -8,7 +8,10 @@ import org.outboxconnect.connect.internal.delivery.policy.History;
 /**
  * The undelivered events that a {@link ChainProbe} has passed through the SMTs as a trial.
  *
- * <p>Normally, an event that an SMT drops is meant to be filtered out. The task cannot assume that for a probed event. An SMT that removes duplicates may have recorded the event as seen during the trial, and would then drop the real delivery as a duplicate. So if an SMT drops a probed event, the CDC task parks the event instead of losing it.
+ * <p>Normally, an event that an SMT drops is meant to be filtered out. The task cannot assume that
+ * for a probed event. An SMT that removes duplicates may have recorded the event as seen during the
+ * trial, and would then drop the real delivery as a duplicate. So if an SMT drops a probed event,
+ * the CDC task parks the event instead of losing it.
  *
  * <p>Thread-safe.
  */

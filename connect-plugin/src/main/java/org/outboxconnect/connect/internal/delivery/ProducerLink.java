@@ -126,9 +126,21 @@ public final class ProducerLink implements AutoCloseable {
   }
 
   /**
-   * Returns the reason why a record was not published. The task calls this method when Connect reports the record to {@code commitRecord} as not sent.
- *
- * <p>Connect calls {@code commitRecord} from the send's callback, but does not pass the error. The error arrives separately, when the producer's interceptor calls {@link #failed}. The order of the two calls depends on the thread: <ul><li>On the producer's own thread, the record has failed after {@code send} had accepted it. The producer calls the interceptor before the callback, so the error is already known. <li>On the task's thread, the record has failed during the call of {@code send}. The producer calls the interceptor after the callback, so the error is not known yet. This method returns an <i>unexplained</i> {@link Refusal}, to which {@link #failed} adds the error later.</ul>
+   * Returns the reason why a record was not published. The task calls this method when Connect
+   * reports the record to {@code commitRecord} as not sent.
+   *
+   * <p>Connect calls {@code commitRecord} from the send's callback, but does not pass the error.
+   * The error arrives separately, when the producer's interceptor calls {@link #failed}. The order
+   * of the two calls depends on the thread:
+   *
+   * <ul>
+   *   <li>On the producer's own thread, the record has failed after {@code send} had accepted it.
+   *       The producer calls the interceptor before the callback, so the error is already known.
+   *   <li>On the task's thread, the record has failed during the call of {@code send}. The producer
+   *       calls the interceptor after the callback, so the error is not known yet. This method
+   *       returns an <i>unexplained</i> {@link Refusal}, to which {@link #failed} adds the error
+   *       later.
+   * </ul>
    */
   Refusal takeRefusal(boolean isTaskThread) {
     if (!isTaskThread) {
@@ -143,14 +155,18 @@ public final class ProducerLink implements AutoCloseable {
   }
 
   /**
-   * Stops waiting for the error of an unexplained refusal (see {@link #takeRefusal}). If the refusal is still unexplained when a new batch begins, its record was dropped without an error. An error of the new batch must not be mistaken for the cause.
+   * Stops waiting for the error of an unexplained refusal (see {@link #takeRefusal}). If the
+   * refusal is still unexplained when a new batch begins, its record was dropped without an error.
+   * An error of the new batch must not be mistaken for the cause.
    */
   void batchBegins() {
     unexplained = null;
   }
 
   /**
-   * Returns the <i>unreported</i> error as a refusal. After a send error, Connect either reports the record to {@code commitRecord} or fails the task. An error is unreported if Connect has not called {@code commitRecord} for it, so it is the error for which Connect fails the task.
+   * Returns the <i>unreported</i> error as a refusal. After a send error, Connect either reports
+   * the record to {@code commitRecord} or fails the task. An error is unreported if Connect has not
+   * called {@code commitRecord} for it, so it is the error for which Connect fails the task.
    */
   Refusal fatal() {
     return Refusal.of(unreported);

@@ -7,9 +7,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Shows whether Kafka has acknowledged a batch of records. Thread-safe.
  *
- * <p>The {@link SendGate} is the send queue of the connector's task. It returns a receipt for each batch that is added to it. The receipt is the only way for the caller to learn that Kafka has the records.
+ * <p>The {@link SendGate} is the send queue of the connector's task. It returns a receipt for each
+ * batch that is added to it. The receipt is the only way for the caller to learn that Kafka has the
+ * records.
  *
- * <p>A receipt also covers all events that were added before its batch, unless a method says otherwise. A record that an SMT has dropped counts as acknowledged.
+ * <p>A receipt also covers all events that were added before its batch, unless a method says
+ * otherwise. A record that an SMT has dropped counts as acknowledged.
  */
 public final class Receipt {
 

@@ -5,9 +5,10 @@ import java.util.function.BooleanSupplier;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * Decides when a task sends a message to its connector again. The message is either the task's request to be restarted, or the answer with which a restarted task reports that it has started. A connector that does not react may be paused,
- * moving to another worker, or deleted. The task cannot tell these cases apart, so it keeps trying
- * for a limited time and then gives up.
+ * Decides when a task sends a message to its connector again. The message is either the task's
+ * request to be restarted, or the answer with which a restarted task reports that it has started. A
+ * connector that does not react may be paused, moving to another worker, or deleted. The task
+ * cannot tell these cases apart, so it keeps trying for a limited time and then gives up.
  */
 final class Resending {
 
@@ -16,7 +17,9 @@ final class Resending {
 
   /**
    * The pause between two attempts is the message's age divided by this number. If the connector's
-   * worker is lost, Connect by default waits five minutes before it moves the connector. With this divisor, the pause grows to only 3 seconds during that time, so the message reaches the connector soon after the move.
+   * worker is lost, Connect by default waits five minutes before it moves the connector. With this
+   * divisor, the pause grows to only 3 seconds during that time, so the message reaches the
+   * connector soon after the move.
    */
   private static final int AGE_PER_PAUSE = 100;
 

@@ -8,7 +8,11 @@ import java.util.regex.Pattern;
 /**
  * The message with which restarted tasks tell their connector that Connect has started them.
  *
- * <p>A task asks its connector for a restart with a {@link RestartRequest}. The connector restarts its tasks by changing their settings, into which it puts the request and an ID for the restart. Connect may fail to create a new task, so the connector repeats the restart until the tasks answer with this message (see {@link StandingRestart}). Connectors of earlier releases ignore the message.
+ * <p>A task asks its connector for a restart with a {@link RestartRequest}. The connector restarts
+ * its tasks by changing their settings, into which it puts the request and an ID for the restart.
+ * Connect may fail to create a new task, so the connector repeats the restart until the tasks
+ * answer with this message (see {@link StandingRestart}). Connectors of earlier releases ignore the
+ * message.
  *
  * @param requestMillis the time of the {@link RestartRequest} that the connector has put into the
  *     tasks' settings, or 0 if they contain no request

@@ -21,9 +21,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries the messages with which a task asks its connector for a restart. A task needs a restart to get a new producer, and only the connector can cause a restart. The task and the connector may run on different workers, but they share the database. Each message is therefore a PostgreSQL notification. The connector ignores notifications from other database roles.
+ * Carries the messages with which a task asks its connector for a restart. A task needs a restart
+ * to get a new producer, and only the connector can cause a restart. The task and the connector may
+ * run on different workers, but they share the database. Each message is therefore a PostgreSQL
+ * notification. The connector ignores notifications from other database roles.
  *
- * <p>There are three kinds of message. First, a task sends a <i>request</i>, and the connector restarts its tasks. Each restarted task then sends an <i>answer</i>, which reports that the task has started. The connector acknowledges both requests and answers with a <i>reply</i>. The sender of a request or an answer repeats it until the reply arrives, or until a time limit expires.
+ * <p>There are three kinds of message. First, a task sends a <i>request</i>, and the connector
+ * restarts its tasks. Each restarted task then sends an <i>answer</i>, which reports that the task
+ * has started. The connector acknowledges both requests and answers with a <i>reply</i>. The sender
+ * of a request or an answer repeats it until the reply arrives, or until a time limit expires.
  */
 public final class RestartChannel implements AutoCloseable {
 
@@ -41,8 +47,12 @@ public final class RestartChannel implements AutoCloseable {
 
   /**
    * The prefix of a reply, which lets a sender stop repeating its message.
- *
- * <p>{@link #send} marks each request as <i>standing</i>. The connector replies to a standing request only after the restarted tasks have answered. The connector's worker can die before the restart is complete, so the sender has to keep repeating the request until those answers have arrived. A connector of release 0.7.0 does not wait for the answers, and replies as soon as it gets the request.
+   *
+   * <p>{@link #send} marks each request as <i>standing</i>. The connector replies to a standing
+   * request only after the restarted tasks have answered. The connector's worker can die before the
+   * restart is complete, so the sender has to keep repeating the request until those answers have
+   * arrived. A connector of release 0.7.0 does not wait for the answers, and replies as soon as it
+   * gets the request.
    */
   private static final String RECEIVED = "received ";
 

@@ -85,7 +85,9 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
   }
 
   /**
-   * Whether the request is repeated until it is answered. That is false for a request from a task of release 0.7.0, because such a request would probably never be answered. The successor probably runs release 0.7.0 too, and tasks of that release do not send answers.
+   * Whether the request is repeated until it is answered. That is false for a request from a task
+   * of release 0.7.0, because such a request would probably never be answered. The successor
+   * probably runs release 0.7.0 too, and tasks of that release do not send answers.
    */
   boolean stands() {
     return topics.endsWith(STANDS);

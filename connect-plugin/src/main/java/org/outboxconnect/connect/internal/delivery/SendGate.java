@@ -20,21 +20,33 @@ import org.outboxconnect.connect.internal.delivery.TopicLimits.Shape;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * A queue for the records that a task has read. It decides when the task's {@code poll} may return each record to Connect.
+ * A queue for the records that a task has read. It decides when the task's {@code poll} may return
+ * each record to Connect.
  *
- * <p>A record is <i>released</i> when it leaves the queue for Connect. It is then <i>in flight</i> until it is <i>settled</i>, which means that its outcome is known. The gate never reorders records, because Connect commits offsets in the order of sending.
+ * <p>A record is <i>released</i> when it leaves the queue for Connect. It is then <i>in flight</i>
+ * until it is <i>settled</i>, which means that its outcome is known. The gate never reorders
+ * records, because Connect commits offsets in the order of sending.
  *
- * <p>When Kafka refuses a record, the producer goes on sending later records, and the task is not told which record was refused. The gate therefore sends a record <i>alone</i> if its topic might refuse it. This means that the gate releases no later record until that record is settled.
+ * <p>When Kafka refuses a record, the producer goes on sending later records, and the task is not
+ * told which record was refused. The gate therefore sends a record <i>alone</i> if its topic might
+ * refuse it. This means that the gate releases no later record until that record is settled.
  *
- * <p>Before the gate sends a record alone, it normally waits until all earlier records are settled. It stops waiting if every record in flight was released at least a second ago, and none of them is an event of the same topic or the same aggregate as the waiting record. {@link Neighbours} explains why those events have to be settled first.
+ * <p>Before the gate sends a record alone, it normally waits until all earlier records are settled.
+ * It stops waiting if every record in flight was released at least a second ago, and none of them
+ * is an event of the same topic or the same aggregate as the waiting record. {@link Neighbours}
+ * explains why those events have to be settled first.
  *
- * <p>A topic can also have a <i>window</i>, which is a limit on the topic's bytes in flight. The window thereby limits the size of the producer's batches.
+ * <p>A topic can also have a <i>window</i>, which is a limit on the topic's bytes in flight. The
+ * window thereby limits the size of the producer's batches.
  *
  * <p>Thread-safe. Only the task's thread adds, releases and withdraws records.
  */
 public final class SendGate {
 
-  /** How long all earlier records must have been in flight before a record can be sent alone without waiting for them. */
+  /**
+   * How long all earlier records must have been in flight before a record can be sent alone without
+   * waiting for them.
+   */
   private static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** A record in flight, with its size and the time since its release. */
@@ -59,7 +71,10 @@ public final class SendGate {
 
   /**
    * @param windows the maximum number of bytes in flight for each topic that has a window
-   * @param quarantineTopics the topics to which invalid events are diverted. The gate normally remembers the sizes that a topic has accepted, so that similar records need not be sent alone. It ignores a record that ends up in a quarantine topic, because that record does not show which sizes the event's own topic accepts.
+   * @param quarantineTopics the topics to which invalid events are diverted. The gate normally
+   *     remembers the sizes that a topic has accepted, so that similar records need not be sent
+   *     alone. It ignores a record that ends up in a quarantine topic, because that record does not
+   *     show which sizes the event's own topic accepts.
    * @param enabled if false, the gate releases all records at once, without sending any alone or
    *     applying windows
    */
@@ -87,9 +102,13 @@ public final class SendGate {
   }
 
   /**
-   * Makes the gate send further records alone, in addition to those that exceed what their topic is known to accept.
- * @param suspects selects individual records to send alone, such as an event at which an earlier task has failed
- * @param refusingTopics the topics that have recently refused a record. Their next records are sent alone, so that another refusal identifies the refused record
+   * Makes the gate send further records alone, in addition to those that exceed what their topic is
+   * known to accept.
+   *
+   * @param suspects selects individual records to send alone, such as an event at which an earlier
+   *     task has failed
+   * @param refusingTopics the topics that have recently refused a record. Their next records are
+   *     sent alone, so that another refusal identifies the refused record
    */
   synchronized void isolate(Predicate<SourceRecord> suspects, List<String> refusingTopics) {
     isSuspect = suspects;
@@ -246,7 +265,10 @@ public final class SendGate {
   }
 
   /**
-   * Puts the last {@code count} released records back at the head of the queue. Connect iterates over the {@link Batch} of records that a poll has returned, and the batch can end that iteration early, for example after an SMT has failed. Call this method for the remaining records, which Connect has not received.
+   * Puts the last {@code count} released records back at the head of the queue. Connect iterates
+   * over the {@link Batch} of records that a poll has returned, and the batch can end that
+   * iteration early, for example after an SMT has failed. Call this method for the remaining
+   * records, which Connect has not received.
    */
   synchronized void takeBack(int count) {
     for (int left = count; left > 0; left--) {
@@ -315,7 +337,10 @@ public final class SendGate {
     if (alone == null || refusingTopic.equals(neighbours.heartbeatTopic())) {
       return null;
     }
-    // If the event that was sent alone is the only event in flight, it must be the refused event, even if an SMT has changed its topic. If earlier events are in flight too, they belong to other topics. The event that was sent alone is then the refused event only if its topic is refusingTopic.
+    // If the event that was sent alone is the only event in flight, it must be the refused event,
+    // even if an SMT has changed its topic. If earlier events are in flight too, they belong to
+    // other topics. The event that was sent alone is then the refused event only if its topic is
+    // refusingTopic.
     boolean isRefused =
         inFlight.eventsBefore(alone).isEmpty()
             || refusingTopic.equals(inspector.topic(alone.record));
@@ -323,7 +348,8 @@ public final class SendGate {
   }
 
   /**
-   * Whether the record is in flight, and all related earlier events are settled. Events are related if they may have the same topic or the same aggregate; see {@link Neighbours}.
+   * Whether the record is in flight, and all related earlier events are settled. Events are related
+   * if they may have the same topic or the same aggregate; see {@link Neighbours}.
    */
   synchronized boolean isFirstAmongRelated(SourceRecord record) {
     Entry entry = inFlight.get(record);

@@ -15,13 +15,23 @@ import org.outboxconnect.relay.internal.engine.Refusal.Consequence;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * Hands the records of a poll to Connect, and follows each until it has an outcome. Both the CDC relay and the polling relay use this class. The polling relay itself retries a record that has not reached Kafka, but the CDC relay does not (see {@link EventSource#resends}).
+ * Hands the records of a poll to Connect, and follows each until it has an outcome. Both the CDC
+ * relay and the polling relay use this class. The polling relay itself retries a record that has
+ * not reached Kafka, but the CDC relay does not (see {@link EventSource#resends}).
  *
- * <p>The records come from a queue, the {@link SendGate}. If a record might fail, the gate sends it <i>alone</i>, which means that no later record follows until the outcome of that record is known.
+ * <p>The records come from a queue, the {@link SendGate}. If a record might fail, the gate sends it
+ * <i>alone</i>, which means that no later record follows until the outcome of that record is known.
  *
- * <p>A record is <i>skipped</i> if an SMT or a converter has thrown an exception for it, and Connect has continued without it. A record is <i>dropped</i> if an SMT has filtered it out without an exception.
+ * <p>A record is <i>skipped</i> if an SMT or a converter has thrown an exception for it, and
+ * Connect has continued without it. A record is <i>dropped</i> if an SMT has filtered it out
+ * without an exception.
  *
- * <p>To find out why a record has failed, the task runs the record through a copy of the SMTs and converters, without sending it. Such a trial run is called a <i>probe</i>; see {@link ChainProbe}. A probe can have a side effect. Suppose that an SMT removes duplicates, and stores the event's ID during the probe. When the task later sends the event, the SMT finds that ID and drops the event. If a record of the CDC relay is dropped after a probe, the task therefore fails and parks the event, so that the event is not lost.
+ * <p>To find out why a record has failed, the task runs the record through a copy of the SMTs and
+ * converters, without sending it. Such a trial run is called a <i>probe</i>; see {@link
+ * ChainProbe}. A probe can have a side effect. Suppose that an SMT removes duplicates, and stores
+ * the event's ID during the probe. When the task later sends the event, the SMT finds that ID and
+ * drops the event. If a record of the CDC relay is dropped after a probe, the task therefore fails
+ * and parks the event, so that the event is not lost.
  */
 final class Sending implements Batch.Follower {
 
@@ -98,11 +108,16 @@ final class Sending implements Batch.Follower {
   }
 
   /**
-   * Asks whether a record of the polling relay has to be delayed instead of sent. The answer comes from {@code Policy}, which has the task's rules for handling failures.
- *
- * <p>An event at which an earlier task has failed is called a <i>suspect</i>. Shortly after a task has started, the policy can delay a suspect, or all events of the suspect's topic, so that other events go first. Their delivery shows that the SMTs and converters work. If the suspect then fails again, the suspect itself is at fault.
- *
- * <p>The gate always releases a suspect alone, so it is enough to call this method for the records that are released alone.
+   * Asks whether a record of the polling relay has to be delayed instead of sent. The answer comes
+   * from {@code Policy}, which has the task's rules for handling failures.
+   *
+   * <p>An event at which an earlier task has failed is called a <i>suspect</i>. Shortly after a
+   * task has started, the policy can delay a suspect, or all events of the suspect's topic, so that
+   * other events go first. Their delivery shows that the SMTs and converters work. If the suspect
+   * then fails again, the suspect itself is at fault.
+   *
+   * <p>The gate always releases a suspect alone, so it is enough to call this method for the
+   * records that are released alone.
    */
   private Action beforeSending(SourceRecord alone) {
     long seconds = TimeUnit.NANOSECONDS.toSeconds(ticker.nanos() - startNanos);
@@ -168,13 +183,15 @@ final class Sending implements Batch.Follower {
       return Refusal.CANCELLED;
     }
     Suspects.Event event = inspector.nameOf(record);
-    // If the topic's last skipped event failed because an SMT or a converter could not reach a service, reuse that diagnosis. A new probe
+    // If the topic's last skipped event failed because an SMT or a converter could not reach a
+    // service, reuse that diagnosis. A new probe
     // would run into the same network timeout again, and the events of all topics would have to
     // wait for it.
     Diagnosis diagnosis =
         deliveries.unreachableServiceOf(event.topic()).orElseGet(() -> chain.diagnose(record));
     // If this was an automatic retry of a parked event, park the event again without asking the
-    // policy. The retry has to count as a failed attempt. The policy would not always count it, because the policy's decision depends on whether other events are delivered or skipped.
+    // policy. The retry has to count as a failed attempt. The policy would not always count it,
+    // because the policy's decision depends on whether other events are delivered or skipped.
     if (source.parkingOf(record) == Observation.Parking.REPEATED) {
       return Refusal.inChain(diagnosis.cause(), Consequence.PARK);
     }
@@ -191,7 +208,9 @@ final class Sending implements Batch.Follower {
   }
 
   /**
-   * Throws if Kafka has refused the record that was sent alone. The refusal would make Connect fail the task anyway, but without calling {@code poll} again. The end of the batch is therefore the task's only chance to throw an error that names the refused event.
+   * Throws if Kafka has refused the record that was sent alone. The refusal would make Connect fail
+   * the task anyway, but without calling {@code poll} again. The end of the batch is therefore the
+   * task's only chance to throw an error that names the refused event.
    */
   @Override
   public void batchEnds() {
@@ -213,7 +232,10 @@ final class Sending implements Batch.Follower {
    * Waits for the outcome of the record that was sent alone, and returns whether Kafka has refused
    * it without Connect reporting that through {@code commitRecord}.
    *
-   * <p>Connect reports an outcome from the callback of the send, and the producer frees a record's buffer only after that callback has run. So if the producer's buffer is empty and no outcome has been reported, no report will follow. If the producer's error count has also risen since the record was sent, Kafka has refused the record.
+   * <p>Connect reports an outcome from the callback of the send, and the producer frees a record's
+   * buffer only after that callback has run. So if the producer's buffer is empty and no outcome
+   * has been reported, no report will follow. If the producer's error count has also risen since
+   * the record was sent, Kafka has refused the record.
    */
   private boolean awaitRefusal() {
     long deadline = ticker.nanos() + OUTCOME_NANOS;

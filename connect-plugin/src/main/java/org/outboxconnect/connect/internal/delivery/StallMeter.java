@@ -18,11 +18,17 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
 /**
- * Measures for how long the oldest unacknowledged record has been waiting in the Kafka producer. A long wait is called a <i>stall</i>. To find the cause of a stall, this class asks Kafka about the state of the topics. It reports the stall to operators as a publish error, but the caller decides what to do about the stall.
+ * Measures for how long the oldest unacknowledged record has been waiting in the Kafka producer. A
+ * long wait is called a <i>stall</i>. To find the cause of a stall, this class asks Kafka about the
+ * state of the topics. It reports the stall to operators as a publish error, but the caller decides
+ * what to do about the stall.
  *
- * <p>Two kinds of wait do not count as a stall: the pause that a Kafka quota imposes, and the time that a record spends in the SMTs and converters. A long wait of the second kind is still reported as a publish error.
+ * <p>Two kinds of wait do not count as a stall: the pause that a Kafka quota imposes, and the time
+ * that a record spends in the SMTs and converters. A long wait of the second kind is still reported
+ * as a publish error.
  *
- * <p>Only one thread at a time may use an instance, except that any thread may call {@link #isSlow()}.
+ * <p>Only one thread at a time may use an instance, except that any thread may call {@link
+ * #isSlow()}.
  */
 // Records are compared by identity. A retried record equals its earlier attempt, so equals() would
 // hide that a new wait has begun.
@@ -224,7 +230,9 @@ final class StallMeter {
   }
 
   /**
-   * Returns the missing topic for which the task's thread is blocked, or null. The producer blocks the sending thread while it has no metadata for a record's topic. An offline partition does not block the thread, because the producer does have the metadata of that partition's topic.
+   * Returns the missing topic for which the task's thread is blocked, or null. The producer blocks
+   * the sending thread while it has no metadata for a record's topic. An offline partition does not
+   * block the thread, because the producer does have the metadata of that partition's topic.
    */
   private @Nullable String awaitedTopic(String ofOldest, @Nullable String blockedIn) {
     if (worker.link == null) {

@@ -16,15 +16,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides when a connector restarts its tasks, and repeats a restart until every task has started. This class has no I/O and no thread of its own. Thread-safe.
+ * Decides when a connector restarts its tasks, and repeats a restart until every task has started.
+ * This class has no I/O and no thread of its own. Thread-safe.
  *
- * <p>A restart can fail because Connect cannot create a task, for example if an SMT throws in {@code configure}. Connect never retries such a task, so the connector has to repeat the restart. A restart that is repeated until it succeeds is called <i>standing</i>.
+ * <p>A restart can fail because Connect cannot create a task, for example if an SMT throws in
+ * {@code configure}. Connect never retries such a task, so the connector has to repeat the restart.
+ * A restart that is repeated until it succeeds is called <i>standing</i>.
  *
- * <p>As soon as Connect has started a task, the task <i>answers</i> by sending the connector a {@link RestartAnswer}. The answer counts even if the task fails afterwards. A task that has not answered is called <i>silent</i>.
+ * <p>As soon as Connect has started a task, the task <i>answers</i> by sending the connector a
+ * {@link RestartAnswer}. The answer counts even if the task fails afterwards. A task that has not
+ * answered is called <i>silent</i>.
  *
- * <p>Silence does not prove that a task is down, because a task of release 0.7.0 never answers. This class therefore also checks whether the database shows the silent tasks at work (see {@link Presence}). The restart is repeated only while the database shows that a silent task is absent.
+ * <p>Silence does not prove that a task is down, because a task of release 0.7.0 never answers.
+ * This class therefore also checks whether the database shows the silent tasks at work (see {@link
+ * Presence}). The restart is repeated only while the database shows that a silent task is absent.
  *
- * <p>Pausing the connector also ends the repetitions, because Connect then stops the {@code Connector} object.
+ * <p>Pausing the connector also ends the repetitions, because Connect then stops the {@code
+ * Connector} object.
  */
 public final class StandingRestart {
 
@@ -37,19 +45,24 @@ public final class StandingRestart {
   private static final Logger LOG = LoggerFactory.getLogger(StandingRestart.class);
 
   /**
-   * The shortest pause before a restart is repeated. Even a successful restart can take this long, because Connect waits five seconds for a stuck task to stop.
+   * The shortest pause before a restart is repeated. Even a successful restart can take this long,
+   * because Connect waits five seconds for a stuck task to stop.
    */
   private static final long MIN_PAUSE_MILLIS = 10_000;
 
   private static final long MAX_PAUSE_MILLIS = 60_000;
 
   /**
-   * The pause between repetitions is the time since the first attempt at the restart, divided by this number. The pause stays between the minimum and the maximum above.
+   * The pause between repetitions is the time since the first attempt at the restart, divided by
+   * this number. The pause stays between the minimum and the maximum above.
    */
   private static final int AGE_PER_PAUSE = 10;
 
   /**
-   * How long the database must show the silent tasks as present before the connector stops waiting for their answers. A brief presence does not prove that a task is running. If a task's worker dies, the database keeps the task's session for a while, so the dead task still appears to be present. This period is longer than the database keeps such a session.
+   * How long the database must show the silent tasks as present before the connector stops waiting
+   * for their answers. A brief presence does not prove that a task is running. If a task's worker
+   * dies, the database keeps the task's session for a while, so the dead task still appears to be
+   * present. This period is longer than the database keeps such a session.
    */
   private static final long PRESENCE_AS_ANSWER_MILLIS = 120_000;
 
@@ -144,7 +157,8 @@ public final class StandingRestart {
   }
 
   /**
-   * Restarts the tasks, and passes them the last {@link RestartRequest}. That request carries what earlier tasks have learned about their failures.
+   * Restarts the tasks, and passes them the last {@link RestartRequest}. That request carries what
+   * earlier tasks have learned about their failures.
    *
    * @param stands whether to repeat the restart until all tasks have answered
    */
@@ -183,7 +197,9 @@ public final class StandingRestart {
         unanswered = null;
       }
     } else if (answer.restartId() >= restart.firstId && answer.restartId() < id) {
-      // The answer belongs to an earlier attempt, so it has arrived after the restart was repeated. This shows that a task needs more time to start than the pause allows. Lengthen the pause. Otherwise, each repetition would interrupt the tasks while they are still starting.
+      // The answer belongs to an earlier attempt, so it has arrived after the restart was repeated.
+      // This shows that a task needs more time to start than the pause allows. Lengthen the pause.
+      // Otherwise, each repetition would interrupt the tasks while they are still starting.
       restart.postpone(2 * (ticker.epochMillis() - answer.restartId()));
     }
   }
@@ -194,7 +210,9 @@ public final class StandingRestart {
   }
 
   /**
-   * Postpones the next repetition of a restart. Call this method when the connector can receive messages again after an interruption. The connector may have missed answers, and the delay gives the tasks time to send them again.
+   * Postpones the next repetition of a restart. Call this method when the connector can receive
+   * messages again after an interruption. The connector may have missed answers, and the delay
+   * gives the tasks time to send them again.
    */
   synchronized void listensAgain() {
     if (unanswered != null) {

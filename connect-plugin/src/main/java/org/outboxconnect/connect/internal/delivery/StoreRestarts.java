@@ -14,10 +14,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries messages about restarts from the tasks to their connector. A task that needs a restart sends a <i>request</i>, and the connector then restarts all tasks. Each restarted task sends an <i>answer</i>, which tells the connector that the task has started.
+ * Carries messages about restarts from the tasks to their connector. A task that needs a restart
+ * sends a <i>request</i>, and the connector then restarts all tasks. Each restarted task sends an
+ * <i>answer</i>, which tells the connector that the task has started.
  *
- * <p>On PostgreSQL, {@link RestartChannel} sends these messages as notifications. This class is for the other stores, which lack such notifications. The store keeps only the latest message, and the connector polls it. A request stays in the store until an answer replaces it. Two tasks can overwrite each other's message, so each task keeps reading the store,
- * and posts its message again if necessary, until it sees that the message has taken effect.
+ * <p>On PostgreSQL, {@link RestartChannel} sends these messages as notifications. This class is for
+ * the other stores, which lack such notifications. The store keeps only the latest message, and the
+ * connector polls it. A request stays in the store until an answer replaces it. Two tasks can
+ * overwrite each other's message, so each task keeps reading the store, and posts its message again
+ * if necessary, until it sees that the message has taken effect.
  */
 public final class StoreRestarts implements AutoCloseable {
 
@@ -90,7 +95,9 @@ public final class StoreRestarts implements AutoCloseable {
   /**
    * Passes a request or an answer to the connector's {@link StandingRestart}.
    *
-   * <p>Tasks of release 0.7.0 send no answers, so a request from such a task stays in the store even after the restart. If such a request was already in the store when this connector started, it concerns earlier tasks, and this method ignores it.
+   * <p>Tasks of release 0.7.0 send no answers, so a request from such a task stays in the store
+   * even after the restart. If such a request was already in the store when this connector started,
+   * it concerns earlier tasks, and this method ignores it.
    */
   private static void take(String message, boolean precedesConnector, StandingRestart restart) {
     RestartRequest request = RestartRequest.parse(message);
@@ -157,7 +164,9 @@ public final class StoreRestarts implements AutoCloseable {
   }
 
   /**
-   * Repeats an attempt in the background. The attempts can continue after the task has stopped and closed its store. An attempt then opens a new connection, which nothing else would close. Each attempt therefore closes the store when it ends.
+   * Repeats an attempt in the background. The attempts can continue after the task has stopped and
+   * closed its store. An attempt then opens a new connection, which nothing else would close. Each
+   * attempt therefore closes the store when it ends.
    */
   private void resend(Resending resending, Attempt attempt) {
     start(() -> resending.until(() -> isLast(attempt)));

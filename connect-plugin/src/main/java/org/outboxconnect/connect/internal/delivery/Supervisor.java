@@ -15,9 +15,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Requests a restart of the task whenever the {@link Policy} decides that one is needed. Thread-safe.
+ * Requests a restart of the task whenever the {@link Policy} decides that one is needed.
+ * Thread-safe.
  *
- * <p>The policy decides from two inputs. An {@link Observation} is something that this task has seen, such as a stalled record or a failure. The {@link History} is what the connector's earlier tasks have learned about failing topics and events. This class keeps the history, and passes it on to the next task in the restart request. All of a task's restart requests come from this class.
+ * <p>The policy decides from two inputs. An {@link Observation} is something that this task has
+ * seen, such as a stalled record or a failure. The {@link History} is what the connector's earlier
+ * tasks have learned about failing topics and events. This class keeps the history, and passes it
+ * on to the next task in the restart request. All of a task's restart requests come from this
+ * class.
  */
 final class Supervisor {
 
@@ -38,9 +43,11 @@ final class Supervisor {
   private volatile @Nullable Request last;
 
   /**
-   * Reads the history from the previous task's restart request, which is one of this task's settings.
+   * Reads the history from the previous task's restart request, which is one of this task's
+   * settings.
    *
-   * @throws ConnectException if the previous task was blocked in a send to a missing topic, and this task cannot hold that topic's events while it sends the events of other topics
+   * @throws ConnectException if the previous task was blocked in a send to a missing topic, and
+   *     this task cannot hold that topic's events while it sends the events of other topics
    */
   Supervisor(ConnectorModel connector, Policy policy, Surroundings outside) {
     this.policy = policy;
@@ -77,7 +84,10 @@ final class Supervisor {
     return policy.decide(observation, history, ticker.epochMillis());
   }
 
-  /** Asks the policy about a periodic observation of the running task, and requests a restart if one is needed. Does nothing if this task has recently requested a restart. */
+  /**
+   * Asks the policy about a periodic observation of the running task, and requests a restart if one
+   * is needed. Does nothing if this task has recently requested a restart.
+   */
   void watch(Observation observation) {
     Request pending = last;
     if (pending == null || ticker.nanos() - pending.atNanos >= REPEAT_NANOS) {
@@ -86,7 +96,9 @@ final class Supervisor {
   }
 
   /**
-   * Requests a restart if the policy's decision calls for one. The decision is a {@link Verdict}, which also contains an explanation and an updated history. This method reports the explanation to operators, and puts the history into the request for the new task.
+   * Requests a restart if the policy's decision calls for one. The decision is a {@link Verdict},
+   * which also contains an explanation and an updated history. This method reports the explanation
+   * to operators, and puts the history into the request for the new task.
    */
   void restartIfDue(Verdict verdict) {
     Verdict.Restart restart = verdict.restart();

@@ -11,7 +11,8 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  *
  * @param describer asks Kafka about the state of topics; it returns no answers if the producer has
  *     no {@code OutboxInterceptor}
- * @param probeKafka sends a test request to Kafka; the future completes normally once the brokers have answered
+ * @param probeKafka sends a test request to Kafka; the future completes normally once the brokers
+ *     have answered
  * @param chain tries a record on the connector's SMTs and converters, without sending the record
  */
 record Surroundings(

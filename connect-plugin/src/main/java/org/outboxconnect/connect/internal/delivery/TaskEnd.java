@@ -31,7 +31,9 @@ record TaskEnd(
   }
 
   /**
-   * Finds the cause of the task's end. This method can block, because it asks Kafka about topics, and passes the failed record through a second instance of the SMTs and converters to see how the record fails.
+   * Finds the cause of the task's end. This method can block, because it asks Kafka about topics,
+   * and passes the failed record through a second instance of the SMTs and converters to see how
+   * the record fails.
    */
   Cause find(Sending sending, Passed passed, EventSource source) {
     ConnectWorker worker = outside.worker();
@@ -96,7 +98,12 @@ record TaskEnd(
     // the topic.
     boolean isInChain = outside.worker().hasFatalChainError() || outside.worker().isSkipping();
     if (diagnosis.equals(Diagnosis.UNKNOWN) && !isInChain) {
-      // If the topic is missing or the producer may not write to it, the restarted task can hold that topic's events and send the others. For that, the task must know each event's topic before the SMTs run. isRecognizable says whether it does. A polling task knows the topic only if there are no SMTs, because an SMT could change the topic. A CDC task (resends() is false) knows the topic even with SMTs. When a CDC task is configured to park events, it does not allow an SMT to choose another topic, and fails if one does.
+      // If the topic is missing or the producer may not write to it, the restarted task can hold
+      // that topic's events and send the others. For that, the task must know each event's topic
+      // before the SMTs run. isRecognizable says whether it does. A polling task knows the topic
+      // only if there are no SMTs, because an SMT could change the topic. A CDC task (resends() is
+      // false) knows the topic even with SMTs. When a CDC task is configured to park events, it
+      // does not allow an SMT to choose another topic, and fails if one does.
       boolean isRecognizable = !source.resends() || connector.transforms().isEmpty();
       Optional<Observation> ofTopic = ofTopic(inspector.topic(record), isRecognizable);
       if (ofTopic.isPresent()) {
@@ -143,7 +150,9 @@ record TaskEnd(
                   inspector.describe(oldest),
                   gate.alone() != oldest ? ", which need not be the rejected one" : ""));
     } else if (oldest != null && (isOutage || isSlow)) {
-      // A running task reports a publish error only after a record has waited a long time for Kafka's acknowledgement. But a worker that loses its group coordinator stops its tasks before that time has passed. So report even a short wait here.
+      // A running task reports a publish error only after a record has waited a long time for
+      // Kafka's acknowledgement. But a worker that loses its group coordinator stops its tasks
+      // before that time has passed. So report even a short wait here.
       return Optional.of(
           "The task stopped while Kafka was not acknowledging records. Check the brokers and the producer's credentials: a worker that cannot reach Kafka stops its tasks.");
     } else if (unfinished != null && !worker.hasClosedProducer()) {

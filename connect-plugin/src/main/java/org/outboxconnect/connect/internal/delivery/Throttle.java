@@ -24,9 +24,12 @@ final class Throttle {
   }
 
   /**
-   * Whether a quota is pausing the producer now. While the result is true, the caller does not count the wait for Kafka as a stall.
- *
- * <p>A stuck producer can also use up the quota, by retrying requests or by splitting batches and sending them again. The caller has to see that as a stall, so this method does not report a pause that retries or splits have caused.
+   * Whether a quota is pausing the producer now. While the result is true, the caller does not
+   * count the wait for Kafka as a stall.
+   *
+   * <p>A stuck producer can also use up the quota, by retrying requests or by splitting batches and
+   * sending them again. The caller has to see that as a stall, so this method does not report a
+   * pause that retries or splits have caused.
    */
   boolean isPausing(long nowMillis) {
     double sent = producer.value("record-send-total") - producer.value("record-retry-total");

@@ -6,9 +6,11 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
 /**
- * Describes whether a task can write to a topic, and to each of its partitions, as far as the task knows.
+ * Describes whether a task can write to a topic, and to each of its partitions, as far as the task
+ * knows.
  *
- * @param partitions the topic's number of partitions, or 1 if {@code access} applies to the whole topic, for example because the task cannot predict to which partition a record will go
+ * @param partitions the topic's number of partitions, or 1 if {@code access} applies to the whole
+ *     topic, for example because the task cannot predict to which partition a record will go
  * @param unavailable the partitions that accept no record
  */
 public record TopicAccess(Access access, int partitions, Set<Integer> unavailable) {

@@ -8,11 +8,17 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Settings;
 
 /**
- * Keeps what the <i>gate</i> knows about each topic. The gate is the {@link SendGate}, the task's send queue. Not thread-safe.
+ * Keeps what the <i>gate</i> knows about each topic. The gate is the {@link SendGate}, the task's
+ * send queue. Not thread-safe.
  *
- * <p>A broker can refuse an individual record for three reasons: its size, a missing key or its timestamp. This class remembers which kinds of record each topic has accepted, in order to judge whether the topic might refuse the next record. If the topic might, the gate sends that record <i>alone</i>: no later record follows until its outcome is known. A later record then cannot reach Kafka ahead of a refused record.
+ * <p>A broker can refuse an individual record for three reasons: its size, a missing key or its
+ * timestamp. This class remembers which kinds of record each topic has accepted, in order to judge
+ * whether the topic might refuse the next record. If the topic might, the gate sends that record
+ * <i>alone</i>: no later record follows until its outcome is known. A later record then cannot
+ * reach Kafka ahead of a refused record.
  *
- * <p>A topic can also have a <i>window</i>, which is a limit on its bytes in flight. This class counts how much of each window is in use.
+ * <p>A topic can also have a <i>window</i>, which is a limit on its bytes in flight. This class
+ * counts how much of each window is in use.
  */
 final class TopicLimits {
 
@@ -40,7 +46,11 @@ final class TopicLimits {
   private static final long RECENT_MILLIS = 60_000;
 
   /**
-   * How many of a topic's records are sent alone after {@link #distrust}. In that situation, the topic has refused one of several records in flight, and the task does not know which. The records are sent again one at a time, so that the next refusal identifies the record. The number is large enough to reach that record, wherever it was in a refused batch or an aborted transaction.
+   * How many of a topic's records are sent alone after {@link #distrust}. In that situation, the
+   * topic has refused one of several records in flight, and the task does not know which. The
+   * records are sent again one at a time, so that the next refusal identifies the record. The
+   * number is large enough to reach that record, wherever it was in a refused batch or an aborted
+   * transaction.
    */
   private static final int SUSPECTS = 10_000;
 
@@ -81,7 +91,9 @@ final class TopicLimits {
 
   /**
    * Drops the assumption that every topic accepts small records, and uses the topics' actual
-   * settings. A task that parks refused events needs this, because it must always know which event to park. If a topic unexpectedly refused one of several small records in flight, the task could not tell which record that was.
+   * settings. A task that parks refused events needs this, because it must always know which event
+   * to park. If a topic unexpectedly refused one of several small records in flight, the task could
+   * not tell which record that was.
    */
   void assumeNothing(TopicWatch facts) {
     watch = facts;

@@ -28,7 +28,9 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Settings;
  * Asks Kafka about a task's topics, and predicts from the answers which records Kafka will refuse.
  * It first asks about a topic at that topic's first event, and then at each {@link #refresh}.
  *
- * <p>This class also uses the {@link History}, which lists the faults that the connector's earlier tasks have had with each topic. A task passes the history on to its replacement when it requests a restart.
+ * <p>This class also uses the {@link History}, which lists the faults that the connector's earlier
+ * tasks have had with each topic. A task passes the history on to its replacement when it requests
+ * a restart.
  *
  * <p>Thread-safe.
  */
@@ -132,8 +134,8 @@ public final class TopicWatch implements ExistingTopics.Source {
   }
 
   /**
-   * Returns how many times a topic or a partition has recovered from being denied, missing or unavailable. When
-   * this number changes, the task checks whether it can send its held events.
+   * Returns how many times a topic or a partition has recovered from being denied, missing or
+   * unavailable. When this number changes, the task checks whether it can send its held events.
    */
   public long returns() {
     return returns.get();
@@ -373,7 +375,11 @@ public final class TopicWatch implements ExistingTopics.Source {
   TopicAccess conclude(String topic, TopicFacts facts) {
     History.Note note = history.topics().get(topic);
     Set<Integer> unavailable = new HashSet<>(facts.partitions().unavailable());
-    // If the topic's min.insync.replicas cannot be read, Kafka's answer does not show whether a partition has enough in-sync replicas. But a record may have got stuck in an earlier task while a partition lacked replicas. The history's note about the topic then says how many replicas were in sync, and that number has proved to be too low. Count a partition as unavailable if it lacks a replica and has at most that number in sync.
+    // If the topic's min.insync.replicas cannot be read, Kafka's answer does not show whether a
+    // partition has enough in-sync replicas. But a record may have got stuck in an earlier task
+    // while a partition lacked replicas. The history's note about the topic then says how many
+    // replicas were in sync, and that number has proved to be too low. Count a partition as
+    // unavailable if it lacks a replica and has at most that number in sync.
     if (note != null && note.provesTooFew(ticker.epochMillis())) {
       unavailable.addAll(facts.partitions().withAtMost(note.fewestInSync()));
     }

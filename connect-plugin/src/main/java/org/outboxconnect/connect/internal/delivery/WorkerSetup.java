@@ -16,7 +16,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Connects a task's {@link Delivery}, which takes the task's records to Kafka, to a real Kafka
- * Connect worker. <p>A task must create this object in its constructor. Connect gives a task no access to its producer, but it constructs the task and then the producer on the same thread. This object leaves a claim in a thread-local variable, through which {@link ProducerLink} matches the next producer on that thread to the task.
+ * Connect worker.
+ *
+ * <p>A task must create this object in its constructor. Connect gives a task no access to its
+ * producer, but it constructs the task and then the producer on the same thread. This object leaves
+ * a claim in a thread-local variable, through which {@link ProducerLink} matches the next producer
+ * on that thread to the task.
  */
 public final class WorkerSetup {
 
@@ -64,7 +69,10 @@ public final class WorkerSetup {
   }
 
   private ConnectWorker observe(Task task) {
-    // Look up the producer's JMX metrics by the client ID that the producer is expected to have: the connector's producer.override.client.id, or else Connect's default ID for this task. The actual ID can differ, because the worker may give all its producers the same ID. That shared ID is not used, because the metrics under it could belong to another task.
+    // Look up the producer's JMX metrics by the client ID that the producer is expected to have:
+    // the connector's producer.override.client.id, or else Connect's default ID for this task. The
+    // actual ID can differ, because the worker may give all its producers the same ID. That shared
+    // ID is not used, because the metrics under it could belong to another task.
     String clientId = ProducerMetrics.clientId(task.settings, task.index);
     ProducerLink link = claim.link();
     ConnectWorker worker =

@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
  * trace, and the record would lose its link to the writer's trace.
  *
  * <p>The alternative, which the embedded relay uses, is to restore the original header after
- * OpenTelemetry has replaced it. The Connect task does not use that approach, because it would need a {@code
- * producer.override} setting in the connector's configuration.
+ * OpenTelemetry has replaced it. The Connect task does not use that approach, because it would need
+ * a {@code producer.override} setting in the connector's configuration.
  *
  * <p>This class calls OpenTelemetry by reflection, because the current context belongs to the
  * worker's copy of the OpenTelemetry API, not to this plugin.

@@ -17,9 +17,10 @@ public enum IdentifyBy {
   EVENT_ID_OR_POSITION,
 
   /**
-   * Identifies a record by its topic together with the header {@code eventId}. A record without that header is identified by its topic, partition, offset and timestamp. The Spring annotation {@code
-   * Idempotent} identifies records in the same way. If a consumer switches to this setting, it does
-   * not recognize duplicates of the events that it applied under its previous setting.
+   * Identifies a record by its topic together with the header {@code eventId}. A record without
+   * that header is identified by its topic, partition, offset and timestamp. The Spring annotation
+   * {@code Idempotent} identifies records in the same way. If a consumer switches to this setting,
+   * it does not recognize duplicates of the events that it applied under its previous setting.
    */
   TOPIC_EVENT_ID_OR_POSITION
 }

@@ -27,9 +27,26 @@ import org.outboxconnect.contract.internal.Backoff;
  * may take longer than {@code max.poll.interval.ms}. A rebalance or shutdown waits for the
  * handler's open transaction for up to half of that interval, but no longer than 30 seconds.
  *
- * <p>A {@link FailurePolicy} decides what a handler's exception means. Ordinarily, a failing record is tried {@link Builder#attempts} times. The count of attempts survives a crash. After the last attempt, the record goes to the dead-letter topic, and has a row in {@code inbox_parked} until {@link DeadLetters#redrive} applies it.
+ * <p>A {@link FailurePolicy} decides what a handler's exception means. Ordinarily, a failing record
+ * is tried {@link Builder#attempts} times. The count of attempts survives a crash. After the last
+ * attempt, the record goes to the dead-letter topic, and has a row in {@code inbox_parked} until
+ * {@link DeadLetters#redrive} applies it.
  *
- * <p>The consumer handles other faults as follows: <ul> <li>During an outage of the database, the brokers or the {@link PayloadStore}, the consumer retries indefinitely. Those retries do not count as attempts. However, if the database connection breaks three times in a row while the handler runs, that counts as a failure of the handler. <li>If the database is restored, the consumer goes back to earlier offsets, and applies the records again whose effects the restore has undone. <li>If a topic is recreated, the old offsets do not match the new records. A running consumer therefore reads the new topic from the beginning. <li>If the process crashes while records are in flight, the consumer that takes over the partition processes those records one at a time. Another crash can then be attributed to one record. </ul>
+ * <p>The consumer handles other faults as follows:
+ *
+ * <ul>
+ *   <li>During an outage of the database, the brokers or the {@link PayloadStore}, the consumer
+ *       retries indefinitely. Those retries do not count as attempts. However, if the database
+ *       connection breaks three times in a row while the handler runs, that counts as a failure of
+ *       the handler.
+ *   <li>If the database is restored, the consumer goes back to earlier offsets, and applies the
+ *       records again whose effects the restore has undone.
+ *   <li>If a topic is recreated, the old offsets do not match the new records. A running consumer
+ *       therefore reads the new topic from the beginning.
+ *   <li>If the process crashes while records are in flight, the consumer that takes over the
+ *       partition processes those records one at a time. Another crash can then be attributed to
+ *       one record.
+ * </ul>
  */
 public final class InboxConsumer implements AutoCloseable {
 
@@ -146,9 +163,12 @@ public final class InboxConsumer implements AutoCloseable {
 
     /**
      * Makes the consumer accept this topic's records even if their header {@code id} is not a UUID.
-     * The consumer derives a UUID from that header with {@link MessageIds#of}. All IDs on the topic that are not UUIDs must come from the same table.
- *
- * <p>This setting is needed only for records that a product other than Outbox Connect publishes. You do not need it for an adopted table, whose rows a trigger forwards to Outbox Connect. The records of an adopted table already carry a UUID in the header {@code eventId}.
+     * The consumer derives a UUID from that header with {@link MessageIds#of}. All IDs on the topic
+     * that are not UUIDs must come from the same table.
+     *
+     * <p>This setting is needed only for records that a product other than Outbox Connect
+     * publishes. You do not need it for an adopted table, whose rows a trigger forwards to Outbox
+     * Connect. The records of an adopted table already carry a UUID in the header {@code eventId}.
      *
      * @param source a fixed name for the table that issues the IDs. The derived UUIDs depend on
      *     this name, so after a change, messages that were applied before are not recognized as
@@ -226,9 +246,15 @@ public final class InboxConsumer implements AutoCloseable {
 
     /**
      * Sets how long a partition waits during an outage of a service that the handler depends on.
-     * The wait begins with the first failure for which the failure policy chooses {@link FailureAction#WAIT}. Once the partition has waited for {@code maxWait}, the handler's failures count as attempts. The default is 10 minutes, and zero turns the waiting off.
- *
- * <p>A new wait can begin after the handler has succeeded, or after the partition has been assigned to another consumer. However, one consumer does not delay a record by {@code maxWait} twice. Suppose that an outage lasts longer than {@code maxWait}, the service recovers, and a second outage begins. The records that were already in the topic during the first outage do not wait during the second, so their failures count as attempts at once.
+     * The wait begins with the first failure for which the failure policy chooses {@link
+     * FailureAction#WAIT}. Once the partition has waited for {@code maxWait}, the handler's
+     * failures count as attempts. The default is 10 minutes, and zero turns the waiting off.
+     *
+     * <p>A new wait can begin after the handler has succeeded, or after the partition has been
+     * assigned to another consumer. However, one consumer does not delay a record by {@code
+     * maxWait} twice. Suppose that an outage lasts longer than {@code maxWait}, the service
+     * recovers, and a second outage begins. The records that were already in the topic during the
+     * first outage do not wait during the second, so their failures count as attempts at once.
      */
     public Builder maxWait(Duration maxWait) {
       options.maxWait = maxWait.isZero() ? maxWait : positive(maxWait, "maxWait");
@@ -329,7 +355,9 @@ public final class InboxConsumer implements AutoCloseable {
     }
 
     /**
-     * Sets how many times a record is tried before it is dead-lettered. The default is 5. A failed transaction that contains several records does not count as an attempt for any of them. The consumer then processes the records individually, and counts only those attempts.
+     * Sets how many times a record is tried before it is dead-lettered. The default is 5. A failed
+     * transaction that contains several records does not count as an attempt for any of them. The
+     * consumer then processes the records individually, and counts only those attempts.
      */
     public Builder attempts(int attempts) {
       if (attempts < 1) {

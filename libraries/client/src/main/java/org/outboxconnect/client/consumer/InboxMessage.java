@@ -39,9 +39,14 @@ public record InboxMessage(
   private static final String EVENT_TYPE = "eventType";
 
   /**
-   * The name of the entry in the field {@code headers} that marks a value as binary, which here means that the value is not UTF-8. No real Kafka header can have this name, because the name is not valid Unicode.
- *
- * <p>A binary value is stored in the string {@code value}, with one character per byte. The accessors hide both this encoding and the marker entry. The bytes cannot have a component of their own in this Java record, because a further component would break existing programs that match {@code InboxMessage} with a record pattern.
+   * The name of the entry in the field {@code headers} that marks a value as binary, which here
+   * means that the value is not UTF-8. No real Kafka header can have this name, because the name is
+   * not valid Unicode.
+   *
+   * <p>A binary value is stored in the string {@code value}, with one character per byte. The
+   * accessors hide both this encoding and the marker entry. The bytes cannot have a component of
+   * their own in this Java record, because a further component would break existing programs that
+   * match {@code InboxMessage} with a record pattern.
    */
   private static final String BINARY = "\uD800binary";
 
@@ -115,8 +120,9 @@ public record InboxMessage(
   }
 
   /**
-   * Applies a Kafka deserializer to the topic, headers and value. The deserializer gets only the headers whose values are valid UTF-8. As in Kafka's consumer, a tombstone results in null and is not
-   * passed to the deserializer.
+   * Applies a Kafka deserializer to the topic, headers and value. The deserializer gets only the
+   * headers whose values are valid UTF-8. As in Kafka's consumer, a tombstone results in null and
+   * is not passed to the deserializer.
    */
   public <T> @Nullable T value(Deserializer<T> deserializer) {
     byte[] bytes = bytes();

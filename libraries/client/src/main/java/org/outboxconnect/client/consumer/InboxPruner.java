@@ -24,22 +24,28 @@ import org.outboxconnect.client.internal.InboxSchema;
  * Deletes old inbox rows in batches, after checking with Kafka that their messages cannot be
  * redelivered.
  *
- * <p>Once a message's inbox row is deleted, the consumer would apply a redelivery of that message again. The row must therefore stay for as long as Kafka can redeliver the record. Kafka deletes whole segments, so a record can be read for up to {@code retention.ms} + {@code
- * segment.ms} + {@code message.timestamp.after.max.ms} + {@code log.retention.check.interval.ms}
- * after its append. The pruner's setting {@code keep} is the time for which inbox rows are kept. If {@code
+ * <p>Once a message's inbox row is deleted, the consumer would apply a redelivery of that message
+ * again. The row must therefore stay for as long as Kafka can redeliver the record. Kafka deletes
+ * whole segments, so a record can be read for up to {@code retention.ms} + {@code segment.ms} +
+ * {@code message.timestamp.after.max.ms} + {@code log.retention.check.interval.ms} after its
+ * append. The pruner's setting {@code keep} is the time for which inbox rows are kept. If {@code
  * keep} is at least that sum plus a safety margin, pruning is safe regardless of the consumer
  * group's offsets. If records can live longer, for example with compaction, the group's offsets
  * decide whether pruning is safe; see {@link PruneReason.Kind}.
  *
  * <p>The margin covers clock skew, long transactions and duplicates from the relay. Make the margin
  * longer than the longest outage of a relay. The pruner deletes the rows that are older than a
- * cutoff time. It computes the cutoff only once per run, when it checks with Kafka, so even a long run deletes no row
- * that the check did not cover.
+ * cutoff time. It computes the cutoff only once per run, when it checks with Kafka, so even a long
+ * run deletes no row that the check did not cover.
  *
  * <p>The whole table is pruned, so every consumer with rows in it must be named with {@link
  * Builder#source}. Several threads and processes may prune at once.
  *
- * <p>The pruner also deletes some rows of {@code inbox_parked}, the table of dead letters. Suppose that a consumer dead-letters a message, receives it again, and then applies it. The message then has both a row in {@code inbox_parked} and an inbox row. If only the inbox row were deleted, a redrive would apply the message a second time. The pruner therefore deletes the row in {@code inbox_parked} first.
+ * <p>The pruner also deletes some rows of {@code inbox_parked}, the table of dead letters. Suppose
+ * that a consumer dead-letters a message, receives it again, and then applies it. The message then
+ * has both a row in {@code inbox_parked} and an inbox row. If only the inbox row were deleted, a
+ * redrive would apply the message a second time. The pruner therefore deletes the row in {@code
+ * inbox_parked} first.
  */
 public final class InboxPruner {
 

@@ -7,9 +7,12 @@ import org.jspecify.annotations.Nullable;
  * or a security context.
  *
  * <p>The context may select another database or schema. The inbox row is then written there,
- * together with the handler's changes. If the selected database does not exist or has no inbox, that counts as a failure of the handler.
+ * together with the handler's changes. If the selected database does not exist or has no inbox,
+ * that counts as a failure of the handler.
  *
- * <p>The consumer also writes rows that track its progress, attempts and dead letters. Those rows do not move to the selected database. They stay in the database that the consumer uses when no context is set, and are committed separately, after the handler's transaction.
+ * <p>The consumer also writes rows that track its progress, attempts and dead letters. Those rows
+ * do not move to the selected database. They stay in the database that the consumer uses when no
+ * context is set, and are committed separately, after the handler's transaction.
  */
 @FunctionalInterface
 public interface MessageContext {

@@ -20,7 +20,10 @@ public record PruneCheck(Instant cutoff, List<PruneReason> reasons) {
     reasons = List.copyOf(reasons);
   }
 
-  /** Whether pruning is safe. It is safe if Kafka cannot redeliver any of the messages whose inbox rows would be deleted. */
+  /**
+   * Whether pruning is safe. It is safe if Kafka cannot redeliver any of the messages whose inbox
+   * rows would be deleted.
+   */
   public boolean allowed() {
     return reasons.isEmpty();
   }

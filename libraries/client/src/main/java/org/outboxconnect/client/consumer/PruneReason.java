@@ -5,7 +5,10 @@ import static java.util.Objects.requireNonNull;
 import org.outboxconnect.contract.internal.Hinted;
 
 /**
- * A reason why {@link InboxPruner} refuses to delete old inbox rows. Once a message's inbox row has been deleted (pruned), the consumer cannot recognize the message as a duplicate, and would apply it again. The pruner therefore deletes rows only after it has checked that Kafka will not redeliver their messages. Immutable.
+ * A reason why {@link InboxPruner} refuses to delete old inbox rows. Once a message's inbox row has
+ * been deleted (pruned), the consumer cannot recognize the message as a duplicate, and would apply
+ * it again. The pruner therefore deletes rows only after it has checked that Kafka will not
+ * redeliver their messages. Immutable.
  *
  * @param kind the category of the problem
  * @param consumer the affected consumer's name in the inbox
@@ -37,19 +40,27 @@ public record PruneReason(Kind kind, String consumer, String topic, String probl
     NO_OFFSETS,
 
     /**
-     * The group has {@code auto.offset.reset=by_duration}, and the duration is too long. It exceeds the time for which inbox rows are kept ({@code keep}) minus the pruner's safety margin. If the group lost its offsets, it would go back by that duration, and could read pruned messages again.
+     * The group has {@code auto.offset.reset=by_duration}, and the duration is too long. It exceeds
+     * the time for which inbox rows are kept ({@code keep}) minus the pruner's safety margin. If
+     * the group lost its offsets, it would go back by that duration, and could read pruned messages
+     * again.
      */
     RESET_REACHES_BACK,
 
     /**
      * Some records after the group's committed offset are so old that their inbox rows could be
-     * pruned. The consumer may have applied those records, and crashed before it committed their offsets. Kafka would then redeliver the records. The pruner also reports this reason if only a Kafka transaction marker at the end of the topic follows the committed offset. Let the consumer catch up.
+     * pruned. The consumer may have applied those records, and crashed before it committed their
+     * offsets. Kafka would then redeliver the records. The pruner also reports this reason if only
+     * a Kafka transaction marker at the end of the topic follows the committed offset. Let the
+     * consumer catch up.
      */
     GROUP_BEHIND,
 
     /**
      * The topic accepts timestamps that are arbitrarily far in the future, and Kafka retains a
-     * record at least until its timestamp. A record could therefore stay in the topic for any length of time after its inbox row was pruned. Set {@code message.timestamp.after.max.ms} on the topic.
+     * record at least until its timestamp. A record could therefore stay in the topic for any
+     * length of time after its inbox row was pruned. Set {@code message.timestamp.after.max.ms} on
+     * the topic.
      */
     TIMESTAMPS_UNBOUNDED,
 
@@ -60,7 +71,9 @@ public record PruneReason(Kind kind, String consumer, String topic, String probl
     KAFKA_UNREADABLE,
 
     /**
-     * The inbox has rows of a consumer that was not named with {@link InboxPruner.Builder#source}. The pruner prunes the whole table, but cannot check whether that consumer's messages could be redelivered.
+     * The inbox has rows of a consumer that was not named with {@link InboxPruner.Builder#source}.
+     * The pruner prunes the whole table, but cannot check whether that consumer's messages could be
+     * redelivered.
      */
     CONSUMER_UNKNOWN
   }

@@ -1,7 +1,9 @@
 package org.outboxconnect.client.consumer;
 
 /**
- * How many records an {@link InboxConsumer} applies in one transaction. The application need not choose either value. In that case, if its handler takes one record per call, a transaction has as many records as the handler applies in about 100 ms.
+ * How many records an {@link InboxConsumer} applies in one transaction. The application need not
+ * choose either value. In that case, if its handler takes one record per call, a transaction has as
+ * many records as the handler applies in about 100 ms.
  */
 public enum TransactionPer {
 

@@ -10,9 +10,14 @@ import java.sql.Connection;
  * <p>The consumer also uses the runner to update its own tables, which track progress, attempts and
  * dead letters.
  *
- * <p>If a transaction fails, the consumer looks for an {@link java.sql.SQLException} among the causes of the failure. If that exception shows a database outage or a conflict between transactions, such as a deadlock, the consumer retries.
+ * <p>If a transaction fails, the consumer looks for an {@link java.sql.SQLException} among the
+ * causes of the failure. If that exception shows a database outage or a conflict between
+ * transactions, such as a deadlock, the consumer retries.
  *
- * <p>If a handler's transaction fails to commit for any other reason, the consumer treats that as a failure of the handler. Examples are a failed JPA flush during the commit, and a transaction that was marked rollback-only. However, the handler does not count as failed if the inbox shows that the transaction has committed despite the error.
+ * <p>If a handler's transaction fails to commit for any other reason, the consumer treats that as a
+ * failure of the handler. Examples are a failed JPA flush during the commit, and a transaction that
+ * was marked rollback-only. However, the handler does not count as failed if the inbox shows that
+ * the transaction has committed despite the error.
  */
 public interface TransactionRunner {
 

@@ -57,12 +57,18 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
   boolean abortsTransactions();
 
   /**
-   * Returns a mark with which the caller can later check that the current transaction is still open. That check is needed because many databases roll a transaction back after a deadlock, and let the next statement begin a new one. Without the check, the caller could commit only the statements that followed the deadlock.
+   * Returns a mark with which the caller can later check that the current transaction is still
+   * open. That check is needed because many databases roll a transaction back after a deadlock, and
+   * let the next statement begin a new one. Without the check, the caller could commit only the
+   * statements that followed the deadlock.
    */
   SqlDialect.TransactionMark markTransaction() throws SQLException;
 
   /**
-   * Makes the commit of the current transaction wait until it is flushed to disk. A consumer needs this because it commits its Kafka offset after the database transaction. If a database crash then lost the transaction, Kafka would not redeliver the records, and their effects would be lost.
+   * Makes the commit of the current transaction wait until it is flushed to disk. A consumer needs
+   * this because it commits its Kafka offset after the database transaction. If a database crash
+   * then lost the transaction, Kafka would not redeliver the records, and their effects would be
+   * lost.
    */
   void requireDurableCommit() throws SQLException;
 

@@ -13,9 +13,10 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reference to a payload in a payload store, such as S3. The reference is published as JSON in place of the payload. The
- * JSON is an array that contains a string and an object, so that a consumer cannot mistake it for
- * the event: even a lenient JSON mapper cannot bind such an array to an event's class.
+ * A reference to a payload in a payload store, such as S3. The reference is published as JSON in
+ * place of the payload. The JSON is an array that contains a string and an object, so that a
+ * consumer cannot mistake it for the event: even a lenient JSON mapper cannot bind such an array to
+ * an event's class.
  *
  * @param size the size of the stored payload in bytes
  * @param sha256 the SHA-256 digest of the stored payload, in lower-case hexadecimal

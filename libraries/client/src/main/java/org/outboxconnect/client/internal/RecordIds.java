@@ -13,7 +13,12 @@ import org.outboxconnect.contract.internal.HeaderNames;
 /**
  * Derives the identity of a Kafka record, which is the UUID by which an inbox recognizes the record
  * within its topic. Inboxes store these identities, so the way in which they are derived must never
- * change. <p>An inbox table can be partitioned by time, using the timestamp in the first 48 bits of each UUID. An identity therefore begins with a timestamp if one is available. An identity that is derived from an event's UUID keeps the first 48 bits of that UUID. An identity that is derived from a record's position begins with the record's timestamp.
+ * change.
+ *
+ * <p>An inbox table can be partitioned by time, using the timestamp in the first 48 bits of each
+ * UUID. An identity therefore begins with a timestamp if one is available. An identity that is
+ * derived from an event's UUID keeps the first 48 bits of that UUID. An identity that is derived
+ * from a record's position begins with the record's timestamp.
  */
 public final class RecordIds {
   private static final int UUID_LENGTH = 36;
@@ -43,7 +48,11 @@ public final class RecordIds {
   }
 
   /**
-   * Returns the truncated UUID of a header value whose groups of digits do not have the usual lengths, or null for any other value. Releases up to 0.7.0 parse such a value by dropping the digits that do not fit, so an inbox can contain rows that are based on the truncated UUID. Callers may look the truncated UUID up in an inbox to recognize a duplicate. They must never record it there, because different values can result in the same truncated UUID.
+   * Returns the truncated UUID of a header value whose groups of digits do not have the usual
+   * lengths, or null for any other value. Releases up to 0.7.0 parse such a value by dropping the
+   * digits that do not fit, so an inbox can contain rows that are based on the truncated UUID.
+   * Callers may look the truncated UUID up in an inbox to recognize a duplicate. They must never
+   * record it there, because different values can result in the same truncated UUID.
    */
   public static @Nullable UUID truncatedUuid(@Nullable Header header) {
     boolean isIrregular =

@@ -27,7 +27,8 @@ public final class TruncatedIds {
   public static boolean isRecorded(Inbox inbox, Connection connection, UUID id)
       throws SQLException {
     if (Backend.of(connection) instanceof StandardBackend) {
-      // On databases other than PostgreSQL, undo the insert by deleting the row, not with a savepoint. After a rollback to a savepoint,
+      // On databases other than PostgreSQL, undo the insert by deleting the row, not with a
+      // savepoint. After a rollback to a savepoint,
       // MySQL's InnoDB would hold a gap lock until the transaction that processes the record
       // commits.
       boolean isNew = inbox.record(connection, id) == InboxOutcome.FIRST_TIME;

@@ -18,7 +18,17 @@ import org.outboxconnect.schema.internal.SchemaPart;
 record MigrationTransaction(SchemaScripts part, int from, int to) {
 
   /**
-   * Limits how long a migration can block writers. A migration can need strong locks, and writers queue behind it while it waits for them. This SQL block runs before the migration, and shortens those waits in two steps: <ol> <li>It locks the outbox tables or the inbox table in SHARE UPDATE EXCLUSIVE mode. That request waits for a running VACUUM to end, and cancels a running autovacuum, but does not block writers. The migration therefore never has to wait for a vacuum of these tables while it blocks writers. <li>It sets a short lock timeout for the migration itself. </ol>
+   * Limits how long a migration can block writers. A migration can need strong locks, and writers
+   * queue behind it while it waits for them. This SQL block runs before the migration, and shortens
+   * those waits in two steps:
+   *
+   * <ol>
+   *   <li>It locks the outbox tables or the inbox table in SHARE UPDATE EXCLUSIVE mode. That
+   *       request waits for a running VACUUM to end, and cancels a running autovacuum, but does not
+   *       block writers. The migration therefore never has to wait for a vacuum of these tables
+   *       while it blocks writers.
+   *   <li>It sets a short lock timeout for the migration itself.
+   * </ol>
    */
   private static final String LIMIT_LOCK_WAITS =
       """

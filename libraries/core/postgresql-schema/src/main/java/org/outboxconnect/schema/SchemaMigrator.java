@@ -51,7 +51,9 @@ public final class SchemaMigrator {
    * <p>On a database other than PostgreSQL, it calls {@link SqlMigrator} instead.
    *
    * @param scripts {@link SchemaScripts#OUTBOX} or {@link SchemaScripts#INBOX}
-   * @param schema the schema, which is created if necessary. If it is null, this method uses the schema on the search path that already has an installation. If no schema on the search path has one, this method uses the first schema on the search path
+   * @param schema the schema, which is created if necessary. If it is null, this method uses the
+   *     schema on the search path that already has an installation. If no schema on the search path
+   *     has one, this method uses the first schema on the search path
    * @throws SQLException if a migration fails, with SQLSTATE 55P03 if it did not get a lock. A
    *     first installation has then changed nothing. An upgrade keeps the earlier migrations, and
    *     the next call continues after them

@@ -56,8 +56,10 @@ public interface SqlDialect {
   /**
    * The definition of an integer column that the database computes from an expression, without the
    * column's name. It must be possible to index the column.
- *
- * <p>The relay uses the index on this column to skip the events that wait behind a parked event. If the result is empty, the outbox gets no such column, and each poll has to scan past those events.
+   *
+   * <p>The relay uses the index on this column to skip the events that wait behind a parked event.
+   * If the result is empty, the outbox gets no such column, and each poll has to scan past those
+   * events.
    */
   default Optional<String> generatedInteger(String expression) {
     return Optional.empty();
@@ -133,7 +135,9 @@ public interface SqlDialect {
 
   /**
    * Marks the open transaction, so that the caller can later check that the same transaction is
-   * still open. After a deadlock, many databases roll back and let the next statement begin a new transaction. If the application catches the error and continues, it would commit that new transaction without the earlier changes. The check prevents that commit.
+   * still open. After a deadlock, many databases roll back and let the next statement begin a new
+   * transaction. If the application catches the error and continues, it would commit that new
+   * transaction without the earlier changes. The check prevents that commit.
    */
   default TransactionMark markTransaction(Connection connection) throws SQLException {
     String savepoint = "outbox_" + Long.toHexString(ThreadLocalRandom.current().nextLong());

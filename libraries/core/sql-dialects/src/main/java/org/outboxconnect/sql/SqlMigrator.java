@@ -11,7 +11,10 @@ import org.outboxconnect.sql.internal.SqlDatabase;
 import org.outboxconnect.sql.internal.Table;
 
 /**
- * Creates or upgrades the outbox and inbox tables on a database that has an {@link SqlDialect}, such as MySQL. If the tables are up to date, a migration needs only the SELECT privilege. Several instances of an application may migrate at once. If a migration fails or is interrupted, the next one resumes its work.
+ * Creates or upgrades the outbox and inbox tables on a database that has an {@link SqlDialect},
+ * such as MySQL. If the tables are up to date, a migration needs only the SELECT privilege. Several
+ * instances of an application may migrate at once. If a migration fails or is interrupted, the next
+ * one resumes its work.
  */
 public final class SqlMigrator {
 

@@ -50,8 +50,11 @@ public interface OutboxAdmin extends Installable {
 
   /**
    * Gives access to the outbox's replays, which send published events again.
- *
- * <p>The default implementation stores no history of replays. It only stores the replay's ID with each replayed event, so it does not know when a replay first started. If an operator repeats the replay, the second run therefore also sends the events that were written after the first run started.
+   *
+   * <p>The default implementation stores no history of replays. It only stores the replay's ID with
+   * each replayed event, so it does not know when a replay first started. If an operator repeats
+   * the replay, the second run therefore also sends the events that were written after the first
+   * run started.
    */
   default Replays replays() {
     return new RecordedReplays(this, Optional::empty, history -> {});
@@ -66,13 +69,17 @@ public interface OutboxAdmin extends Installable {
   }
 
   /**
-   * Prepares a replay, which sends the selected published events again. The replay leaves out the events that an earlier run with the same ID has already sent. The default implementation of {@link #replays} builds on this method.
- *
- * <p>On PostgreSQL, this method throws, because the database assigns the replay IDs itself. Use {@link #replays} instead.
+   * Prepares a replay, which sends the selected published events again. The replay leaves out the
+   * events that an earlier run with the same ID has already sent. The default implementation of
+   * {@link #replays} builds on this method.
+   *
+   * <p>On PostgreSQL, this method throws, because the database assigns the replay IDs itself. Use
+   * {@link #replays} instead.
    *
    * @param id the replay's ID, which each replayed record carries in the header {@code
    *     outboxReplayId}
-   * @param consumer the consumer that the replay is meant for, if any. Each replayed record names that consumer in the header {@code outboxReplayFor}
+   * @param consumer the consumer that the replay is meant for, if any. Each replayed record names
+   *     that consumer in the header {@code outboxReplayFor}
    */
   Replay replay(Selection selection, UUID id, @Nullable String consumer);
 
@@ -189,7 +196,8 @@ public interface OutboxAdmin extends Installable {
     long discarded();
 
     /**
-     * The number of stored events that an earlier run with the same replay ID has already handed to the relay. The number refers to the time at which this object was created.
+     * The number of stored events that an earlier run with the same replay ID has already handed to
+     * the relay. The number refers to the time at which this object was created.
      */
     default long sent() {
       return 0;

@@ -32,8 +32,8 @@ public interface ParkedEvents {
   Optional<Event> describe(String id);
 
   /**
-   * Returns where a document store keeps an event. The result is empty for stores in which the ID is enough
-   * to find the event.
+   * Returns where a document store keeps an event. The result is empty for stores in which the ID
+   * is enough to find the event.
    */
   default Optional<Stored> stored(String id) {
     return Optional.empty();

@@ -7,7 +7,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stored events of one outbox that a relay has yet to deliver, parked or not. In the methods below, {@code withContent} requests the events' headers and payloads. Not thread-safe.
+ * The stored events of one outbox that a relay has yet to deliver, parked or not. In the methods
+ * below, {@code withContent} requests the events' headers and payloads. Not thread-safe.
  */
 public interface PendingEvents {
 

@@ -19,9 +19,14 @@ import org.outboxconnect.contract.internal.Line;
 /**
  * Runs replays, which send published events again, through {@link OutboxAdmin#replay}.
  *
- * <p>A <i>command</i> is an operator's request for a replay. A command has a <i>label</i>, which is a string that describes the selected events. Two requests count as the same command if they have the same label and are meant for the same consumer. Each replay that a command starts is a <i>run</i> of that command.
+ * <p>A <i>command</i> is an operator's request for a replay. A command has a <i>label</i>, which is
+ * a string that describes the selected events. Two requests count as the same command if they have
+ * the same label and are meant for the same consumer. Each replay that a command starts is a
+ * <i>run</i> of that command.
  *
- * <p>This class records the history of the replays in one string that the store keeps. The history has a line for each of the last 500 commands, newest first. Each line describes the latest run of its command.
+ * <p>This class records the history of the replays in one string that the store keeps. The history
+ * has a line for each of the last 500 commands, newest first. Each line describes the latest run of
+ * its command.
  */
 public final class RecordedReplays implements Replays {
   private static final int MAX_COMMANDS = 500;
@@ -104,7 +109,11 @@ public final class RecordedReplays implements Replays {
   /**
    * {@inheritDoc}
    *
-   * <p>If the history has no run of the command, and {@code again} is false, the run's ID is derived from the command. Otherwise the ID is random. The derived ID lets this run continue a replay that an earlier release has started without recording it. Earlier releases derive the same ID, and {@link OutboxAdmin#replay} leaves out the events that were already sent under that ID.
+   * <p>If the history has no run of the command, and {@code again} is false, the run's ID is
+   * derived from the command. Otherwise the ID is random. The derived ID lets this run continue a
+   * replay that an earlier release has started without recording it. Earlier releases derive the
+   * same ID, and {@link OutboxAdmin#replay} leaves out the events that were already sent under that
+   * ID.
    */
   @Override
   public Prepared prepare(

@@ -59,7 +59,9 @@ public interface Replays {
    * @param events the number of its events, by aggregate type
    * @param discarded how many matching events the replay omits because an operator has discarded
    *     them. A discarded event is replayed only if it is selected by its ID
-   * @param sent how many events were already sent by an earlier run of the same command that the store has not recorded as a {@link Run}. A run can be unrecorded if an earlier release of Outbox Connect started it
+   * @param sent how many events were already sent by an earlier run of the same command that the
+   *     store has not recorded as a {@link Run}. A run can be unrecorded if an earlier release of
+   *     Outbox Connect started it
    */
   record Prepared(Map<String, Long> events, long discarded, long sent, Supplier<Run> start) {}
 

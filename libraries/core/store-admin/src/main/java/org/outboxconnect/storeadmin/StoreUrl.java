@@ -39,7 +39,7 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
    * password} of a JDBC URL. A {@code postgres://} URL becomes a JDBC URL.
    *
    * @param user if not null, replaces the user in the URL
- * @param password if not null, replaces the password in the URL
+   * @param password if not null, replaces the password in the URL
    * @throws IllegalArgumentException if the URL is malformed. That includes a URL in which a part
    *     of the password could be mistaken for the address
    */

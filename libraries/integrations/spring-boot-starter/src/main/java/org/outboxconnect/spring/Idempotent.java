@@ -9,12 +9,13 @@ import java.lang.annotation.Target;
 /**
  * Makes a {@code @Transactional} {@code @KafkaListener} or {@code @KafkaHandler} method apply each
  * record once. The record's identity is written to the inbox in the method's transaction, and the
- * method is not called for a duplicate. For a batch listener, the duplicates are removed from the lists that the method receives as arguments.
+ * method is not called for a duplicate. For a batch listener, the duplicates are removed from the
+ * lists that the method receives as arguments.
  *
  * <p>The annotation does not change the listener container, its error handler or its retry topics.
- * Any exception from the method rolls the transaction back, and so does a call of {@code Acknowledgment.nack}. An acknowledgment takes
- * effect after the commit. In a manual ack mode, a record counts as applied only once it is
- * acknowledged.
+ * Any exception from the method rolls the transaction back, and so does a call of {@code
+ * Acknowledgment.nack}. An acknowledgment takes effect after the commit. In a manual ack mode, a
+ * record counts as applied only once it is acknowledged.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

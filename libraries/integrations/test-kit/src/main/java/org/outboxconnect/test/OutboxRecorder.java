@@ -23,9 +23,15 @@ import org.outboxconnect.sql.internal.Table;
  * <p>On PostgreSQL, the first recorder of an outbox adds the trigger {@code outbox_test_notify} to
  * the outbox table. That needs the privileges of the table's owner.
  *
- * <p>If the outbox's relay is configured for logical decoding messages, events in the mode {@code WAL_MESSAGE} bypass the table and its triggers. The recorder then reads a temporary replication slot instead. For that, the recorder's database role also needs {@code REPLICATION}, and needs {@code CREATE} on the database in order to create a publication. The slot and the publication are dropped on close.
+ * <p>If the outbox's relay is configured for logical decoding messages, events in the mode {@code
+ * WAL_MESSAGE} bypass the table and its triggers. The recorder then reads a temporary replication
+ * slot instead. For that, the recorder's database role also needs {@code REPLICATION}, and needs
+ * {@code CREATE} on the database in order to create a publication. The slot and the publication are
+ * dropped on close.
  *
- * <p>A PostgreSQL outbox normally accepts binary payloads and tombstones only after a connector has enabled them. The recorder enables them itself, so that a test needs no connector. Use the recorder on test databases only.
+ * <p>A PostgreSQL outbox normally accepts binary payloads and tombstones only after a connector has
+ * enabled them. The recorder enables them itself, so that a test needs no connector. Use the
+ * recorder on test databases only.
  *
  * <p>On databases other than PostgreSQL, the recorder only reads the table. The events of
  * concurrent transactions then appear in the order of their inserts, instead of in commit order.

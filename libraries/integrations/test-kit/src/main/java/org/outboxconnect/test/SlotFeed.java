@@ -23,7 +23,9 @@ final class SlotFeed implements EventFeed {
   private final String name = "outbox_test_" + UUID.randomUUID().toString().replace("-", "");
 
   /**
-   * The column names by table OID. A single list would not be enough for a partitioned outbox. The slot then describes the columns of the parent table and of each partition, and the inserted rows must be read with the columns of the parent table.
+   * The column names by table OID. A single list would not be enough for a partitioned outbox. The
+   * slot then describes the columns of the parent table and of each partition, and the inserted
+   * rows must be read with the columns of the parent table.
    */
   private final Map<Integer, List<String>> columns = new HashMap<>();
 

@@ -18,7 +18,9 @@ import org.postgresql.PGNotification;
  * NOTIFY}. PostgreSQL delivers notifications in commit order and discards them on rollback, at any
  * {@code wal_level}.
  *
- * <p>{@link #close()} does not drop the trigger, for two reasons. The {@code DROP} would have to wait for the test's own open transaction, and any other {@link OutboxRecorder} of the same outbox would stop receiving events. The trigger stores nothing, so no data accumulates while it stays.
+ * <p>{@link #close()} does not drop the trigger, for two reasons. The {@code DROP} would have to
+ * wait for the test's own open transaction, and any other {@link OutboxRecorder} of the same outbox
+ * would stop receiving events. The trigger stores nothing, so no data accumulates while it stays.
  */
 final class TriggerFeed implements EventFeed {
 

@@ -25,7 +25,8 @@ public interface OutboxStore extends AutoCloseable {
 
   /**
    * Stores a message that the other processes of the same connector can read with {@link
-   * #lastPost}. The message replaces the previous one. A Connect task posts such a message to ask its connector for a restart. The default implementation discards the message.
+   * #lastPost}. The message replaces the previous one. A Connect task posts such a message to ask
+   * its connector for a restart. The default implementation discards the message.
    */
   default void post(String message) throws StoreException {}
 

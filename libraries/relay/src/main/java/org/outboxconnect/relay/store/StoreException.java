@@ -14,7 +14,10 @@ public final class StoreException extends Exception {
   public enum Kind {
     /** The failure passes with time, as after a restart of the database. */
     TRANSIENT,
-    /** The outbox is not usable, for example because its table or a privilege is missing. A migration that is running may fix that. */
+    /**
+     * The outbox is not usable, for example because its table or a privilege is missing. A
+     * migration that is running may fix that.
+     */
     UNUSABLE,
     /** The failure needs an operator, as a wrong password does. */
     PERMANENT

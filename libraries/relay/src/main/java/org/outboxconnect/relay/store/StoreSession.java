@@ -15,9 +15,13 @@ import java.util.function.Predicate;
  * none of its methods. If the process freezes, the session loses its buckets within {@link
  * StoreSettings#sessionTimeout}.
  *
- * <p>A relay that has lost a bucket may still send events of that bucket to Kafka, and nothing can prevent that. Ownership alone therefore cannot keep the events in order. The order is kept because every owner of a bucket starts at the oldest unpublished event of each aggregate.
+ * <p>A relay that has lost a bucket may still send events of that bucket to Kafka, and nothing can
+ * prevent that. Ownership alone therefore cannot keep the events in order. The order is kept
+ * because every owner of a bucket starts at the oldest unpublished event of each aggregate.
  *
- * <p>A relay <i>confirms</i> its session before it sends the events that it has read. To confirm is to verify that the session still owns its buckets, and that the events are <i>durable</i>, which means that a crash of the database cannot undo them.
+ * <p>A relay <i>confirms</i> its session before it sends the events that it has read. To confirm is
+ * to verify that the session still owns its buckets, and that the events are <i>durable</i>, which
+ * means that a crash of the database cannot undo them.
  */
 public interface StoreSession extends AutoCloseable {
 
@@ -28,8 +32,11 @@ public interface StoreSession extends AutoCloseable {
   Share share() throws StoreException;
 
   /**
-   * Tells the other relays where this relay sends events, so that they can detect two services that share an outbox by mistake. The argument is a digest of the topic pattern and the Kafka cluster. The other relays see the digest until this session ends. If this
-   * method is called again, they may see only the new digest, or both the old and the new digest. If a store ignores this call, the relays cannot detect such a shared outbox.
+   * Tells the other relays where this relay sends events, so that they can detect two services that
+   * share an outbox by mistake. The argument is a digest of the topic pattern and the Kafka
+   * cluster. The other relays see the digest until this session ends. If this method is called
+   * again, they may see only the new digest, or both the old and the new digest. If a store ignores
+   * this call, the relays cannot detect such a shared outbox.
    */
   default void declare(int destination) throws StoreException {}
 
@@ -53,14 +60,18 @@ public interface StoreSession extends AutoCloseable {
    * earlier event. Until {@link #rescan} is called, a store may skip the events that earlier reads
    * have returned or excluded.
    *
-   * @return empty if the query is outdated, in which case the relay reloads the parked events and builds a new query. The relay builds a query from the positions and the parked events that it knows. The query is therefore outdated if the store has restarted the numbering of its
+   * @return empty if the query is outdated, in which case the relay reloads the parked events and
+   *     builds a new query. The relay builds a query from the positions and the parked events that
+   *     it knows. The query is therefore outdated if the store has restarted the numbering of its
    *     events' positions, if the store may have parked events itself, or if an operator has
    *     resolved some parked events.
    */
   Optional<Batch> read(Query query) throws StoreException;
 
   /**
-   * Whether a session that reads all buckets also keeps the order between different aggregates. This means that it returns event A before event B whenever A was committed before B was written. If neither event was committed before the other was written, the two have no order.
+   * Whether a session that reads all buckets also keeps the order between different aggregates.
+   * This means that it returns event A before event B whenever A was committed before B was
+   * written. If neither event was committed before the other was written, the two have no order.
    */
   default boolean ordersAcrossAggregates() {
     return false;
@@ -69,9 +80,15 @@ public interface StoreSession extends AutoCloseable {
   /**
    * Moves unpublished events that have to wait, for example behind a parked event, out of the range
    * of rows that reads examine. These events then do not slow down any read until the next {@link
-   * #rescan}. The store may leave any of the events where they are, and never has to move an event back. A store whose reads skip such events anyway need not implement this method.
- *
- * <p>This call may take effect late, when another session has already acquired the buckets. That cannot hide an event from the new owner. The caller guarantees that this session has first read the events, and has then confirmed that it still owns its buckets (see {@link #mark}). The events therefore existed before the new owner acquired the buckets. The new owner's first scan includes the events that have been moved, so it finds them whether or not this call has taken effect.
+   * #rescan}. The store may leave any of the events where they are, and never has to move an event
+   * back. A store whose reads skip such events anyway need not implement this method.
+   *
+   * <p>This call may take effect late, when another session has already acquired the buckets. That
+   * cannot hide an event from the new owner. The caller guarantees that this session has first read
+   * the events, and has then confirmed that it still owns its buckets (see {@link #mark}). The
+   * events therefore existed before the new owner acquired the buckets. The new owner's first scan
+   * includes the events that have been moved, so it finds them whether or not this call has taken
+   * effect.
    */
   default void hold(List<Event> events) throws StoreException {}
 
@@ -88,7 +105,9 @@ public interface StoreSession extends AutoCloseable {
   default void expectEvents() {}
 
   /**
-   * Whether the reads since the last {@link #rescan} have covered the earlier events of this event's aggregate. The relay checks this before it retries an event, so that the retry does not arrive before an earlier event that has not been read yet.
+   * Whether the reads since the last {@link #rescan} have covered the earlier events of this
+   * event's aggregate. The relay checks this before it retries an event, so that the retry does not
+   * arrive before an earlier event that has not been read yet.
    */
   boolean hasReached(Event event);
 
@@ -102,7 +121,8 @@ public interface StoreSession extends AutoCloseable {
 
   /**
    * Whether the last read has already proved that the session still owns its buckets and that the
-   * rows are durable. If so, the relay can send those rows without first calling {@link #mark} with {@code confirm}.
+   * rows are durable. If so, the relay can send those rows without first calling {@link #mark} with
+   * {@code confirm}.
    */
   default boolean isConfirmed() {
     return false;

@@ -7,7 +7,8 @@ import java.util.List;
  * The settings that a store needs from its relay.
  *
  * @param table the name of the outbox, exactly as it is configured
- * @param sessionTimeout how long a relay that has stopped responding keeps its buckets, before other relays can take them over
+ * @param sessionTimeout how long a relay that has stopped responding keeps its buckets, before
+ *     other relays can take them over
  * @param listens whether the relay waits for the store's notifications of commits, with {@link
  *     StoreSession#awaitCommit}
  * @param readsCreatedAt whether rows must include their creation time

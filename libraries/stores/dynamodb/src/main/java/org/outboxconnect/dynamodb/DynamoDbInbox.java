@@ -71,7 +71,9 @@ public final class DynamoDbInbox {
       send.accept(request.toBuilder().transactItems(actions).build());
       return InboxOutcome.FIRST_TIME;
     } catch (TransactionCanceledException e) {
-      // To recognize a duplicate, look only at the action that inserts the event's ID. For a duplicate, the handler's conditions may fail too, because the first delivery has already changed the handler's items.
+      // To recognize a duplicate, look only at the action that inserts the event's ID. For a
+      // duplicate, the handler's conditions may fail too, because the first delivery has already
+      // changed the handler's items.
       if (e.cancellationReasons().size() > own
           && Attributes.CONDITION_FAILED.equals(e.cancellationReasons().get(own).code())) {
         return InboxOutcome.DUPLICATE;

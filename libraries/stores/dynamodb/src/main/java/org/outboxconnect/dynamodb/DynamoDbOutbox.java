@@ -37,7 +37,11 @@ import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledExcepti
  * Adds events to the caller's {@code TransactWriteItems} request. The events are published if, and
  * only if, that transaction succeeds. Thread-safe.
  *
- * <p>The events of an aggregate have consecutive sequence numbers. Each aggregate has a <i>counter</i>, which is an item that holds the aggregate's highest sequence number. This class adds one action to the request for each event, and one for the counter of each aggregate. The counter's action succeeds only if the counter has not changed since it was read. So if two concurrent transactions append to the same aggregate, one of them is cancelled.
+ * <p>The events of an aggregate have consecutive sequence numbers. Each aggregate has a
+ * <i>counter</i>, which is an item that holds the aggregate's highest sequence number. This class
+ * adds one action to the request for each event, and one for the counter of each aggregate. The
+ * counter's action succeeds only if the counter has not changed since it was read. So if two
+ * concurrent transactions append to the same aggregate, one of them is cancelled.
  */
 public final class DynamoDbOutbox {
 
@@ -56,7 +60,8 @@ public final class DynamoDbOutbox {
 
   /**
    * The aggregates whose counter is lower than the sequence number of one of their stored events,
-   * as can happen after a restore. Each aggregate is mapped to the highest sequence number that a failed write found to be taken.
+   * as can happen after a restore. Each aggregate is mapped to the highest sequence number that a
+   * failed write found to be taken.
    */
   private final Map<String, Long> behind = new ConcurrentHashMap<>();
 
@@ -157,9 +162,14 @@ public final class DynamoDbOutbox {
   }
 
   /**
-   * Records the aggregates whose counter is behind their stored events, so that the next attempt skips the sequence numbers that are taken.
- *
- * <p>A counter can be behind after a restore. Suppose that the backup contains event 8, but its counter still says 7. The next write then uses the number 8 again. DynamoDB refuses the put of the event, but reports no failure for the put of the counter. This method looks for that combination. A concurrent writer cannot cause it, because that writer would have changed the counter too, and DynamoDB would have refused both puts.
+   * Records the aggregates whose counter is behind their stored events, so that the next attempt
+   * skips the sequence numbers that are taken.
+   *
+   * <p>A counter can be behind after a restore. Suppose that the backup contains event 8, but its
+   * counter still says 7. The next write then uses the number 8 again. DynamoDB refuses the put of
+   * the event, but reports no failure for the put of the counter. This method looks for that
+   * combination. A concurrent writer cannot cause it, because that writer would have changed the
+   * counter too, and DynamoDB would have refused both puts.
    */
   private void noteCountersBehind(TransactWriteItemsRequest sent, List<Integer> refused) {
     refused.stream()

@@ -23,7 +23,8 @@ import org.outboxconnect.firestore.internal.FirestoreCollections;
 public final class FirestoreInbox {
 
   /**
-   * The consumer's code that applies an event. It reads and writes in the transaction that the consumer has passed to {@link FirestoreInbox#apply}.
+   * The consumer's code that applies an event. It reads and writes in the transaction that the
+   * consumer has passed to {@link FirestoreInbox#apply}.
    */
   public interface Handler<X extends Exception> {
     /**
@@ -56,7 +57,11 @@ public final class FirestoreInbox {
   }
 
   /**
-   * Runs the handler unless the event has been applied before. <p>Firestore allows no read after a write in a transaction. This method therefore reads the inbox before the handler runs, and records the event's ID only afterwards. When the handler starts, the transaction has written nothing, so the handler can read, append events and write.
+   * Runs the handler unless the event has been applied before.
+   *
+   * <p>Firestore allows no read after a write in a transaction. This method therefore reads the
+   * inbox before the handler runs, and records the event's ID only afterwards. When the handler
+   * starts, the transaction has written nothing, so the handler can read, append events and write.
    *
    * @throws IllegalStateException if the transaction has already written, or the inbox is not
    *     installed

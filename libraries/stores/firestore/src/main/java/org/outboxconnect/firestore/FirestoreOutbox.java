@@ -128,7 +128,11 @@ public final class FirestoreOutbox {
       for (OutboxWriter.Row row : rows) {
         Map<String, Object> fields = StoredForm.fieldsOf(row, ++sequence);
         fields.put(StoredForm.CREATED_AT, FieldValue.serverTimestamp());
-        // Choose the key, which is the ID of the event's document. If the outbox uses hashed keys (see keySetting), the key is the event ID with a hash in front. But an event with the same ID may have been stored without a hash, before the outbox switched to hashed keys. In that case, use the key without the hash, so that the commit fails as it does for any duplicate ID.
+        // Choose the key, which is the ID of the event's document. If the outbox uses hashed keys
+        // (see keySetting), the key is the event ID with a hash in front. But an event with the
+        // same ID may have been stored without a hash, before the outbox switched to hashed keys.
+        // In that case, use the key without the hash, so that the commit fails as it does for any
+        // duplicate ID.
         String key =
             setting.exists() && !taken.contains(row.id()) ? EventKeys.of(row.id()) : row.id();
         transaction.create(events.document(key), fields);
@@ -138,10 +142,12 @@ public final class FirestoreOutbox {
   }
 
   /**
-   * Reads the document that switches the outbox to hashed keys. If that document exists, writers store each event under its ID with a hash in front. The hash spreads the writes over Firestore's key ranges (see {@link EventKeys}).
- *
- * <p>The document is cached for a minute. It is read outside the
-   * transaction, because a read inside the transaction would lock it.
+   * Reads the document that switches the outbox to hashed keys. If that document exists, writers
+   * store each event under its ID with a hash in front. The hash spreads the writes over
+   * Firestore's key ranges (see {@link EventKeys}).
+   *
+   * <p>The document is cached for a minute. It is read outside the transaction, because a read
+   * inside the transaction would lock it.
    */
   private DocumentSnapshot keySetting() {
     DocumentSnapshot known = keys;

@@ -90,9 +90,10 @@ public final class MongoOutbox {
   }
 
   /**
-   * Stores how long published events are kept. Within a minute, each relay begins to use this retention for the events that it publishes. If {@code retentionDays} in a relay's URL gives a longer retention, that relay uses the longer one. To change the stored value,
-   * the caller needs the same privileges as a relay on the outbox's state collection, such as
-   * {@code outbox_state}.
+   * Stores how long published events are kept. Within a minute, each relay begins to use this
+   * retention for the events that it publishes. If {@code retentionDays} in a relay's URL gives a
+   * longer retention, that relay uses the longer one. To change the stored value, the caller needs
+   * the same privileges as a relay on the outbox's state collection, such as {@code outbox_state}.
    *
    * @param retention how long to keep published events; null leaves the choice to the relays, whose
    *     default is seven days

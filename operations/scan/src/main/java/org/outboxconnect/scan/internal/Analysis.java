@@ -19,9 +19,13 @@ import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * Finds dual writes in the source code of a scanned program. A <i>routine</i> is a method or function of that program. The analysis looks for routines that both publish a message and write to the database. Each dual write is reported once, in the innermost routine that does both.
+ * Finds dual writes in the source code of a scanned program. A <i>routine</i> is a method or
+ * function of that program. The analysis looks for routines that both publish a message and write
+ * to the database. Each dual write is reported once, in the innermost routine that does both.
  *
- * <p>The analysis follows calls, and also <i>in-process events</i>, such as Spring's application events. If a listener of such an event publishes a message, the routine that raises the event counts as publishing that message.
+ * <p>The analysis follows calls, and also <i>in-process events</i>, such as Spring's application
+ * events. If a listener of such an event publishes a message, the routine that raises the event
+ * counts as publishing that message.
  */
 public final class Analysis {
 
@@ -52,7 +56,10 @@ public final class Analysis {
    * The effects of a routine or call that are passed on to its callers.
    *
    * @param publishes the published messages that have not yet been reported as part of a dual write
-   * @param notices the calls about which the report warns, because they would behave differently if the program sent its messages through the outbox. These calls either send a message in an exception handler, or attach a callback to a send. A call is included only if it would run in a caller's transaction.
+   * @param notices the calls about which the report warns, because they would behave differently if
+   *     the program sent its messages through the outbox. These calls either send a message in an
+   *     exception handler, or attach a callback to a send. A call is included only if it would run
+   *     in a caller's transaction.
    */
   private record Effects(Set<Effect> kinds, Set<Publish> publishes, Set<Place> notices) {
     Effects() {
@@ -184,11 +191,15 @@ public final class Analysis {
   }
 
   /**
-   * Adds to a message what the call at {@code place} reveals about it. The called routine publishes the message, and the message can depend on a parameter of that routine in two ways:
+   * Adds to a message what the call at {@code place} reveals about it. The called routine publishes
+   * the message, and the message can depend on a parameter of that routine in two ways:
    *
    * <ul>
-   *   <li>The parameter is the message's topic. This method then takes the topic from the call's argument.
-   *   <li>The parameter is an in-process event that the routine raises, and a listener of that event sends the message. The type of the call's argument can then show whether the listener receives the event. If the type rules that out, the result is empty.
+   *   <li>The parameter is the message's topic. This method then takes the topic from the call's
+   *       argument.
+   *   <li>The parameter is an in-process event that the routine raises, and a listener of that
+   *       event sends the message. The type of the call's argument can then show whether the
+   *       listener receives the event. If the type rules that out, the result is empty.
    * </ul>
    */
   private Optional<Publish> bind(Publish publish, Place place) {
@@ -230,7 +241,11 @@ public final class Analysis {
           }
         });
     if (!routine.events.isEmpty() && routine.scope.isDetached() && effects.publishes.isEmpty()) {
-      // This routine is a listener that runs outside the transaction that raised its event. Its send may already have been reported, together with a write of the listener itself. Fixing that dual write is not enough: if the program crashes after the raising transaction has committed but before the listener runs, the message is still lost. So also pass the send on to the routines that raise the event.
+      // This routine is a listener that runs outside the transaction that raised its event. Its
+      // send may already have been reported, together with a write of the listener itself. Fixing
+      // that dual write is not enough: if the program crashes after the raising transaction has
+      // committed but before the listener runs, the message is still lost. So also pass the send on
+      // to the routines that raise the event.
       callsWith(Effect.SENDS, calls).stream()
           .findFirst()
           .ifPresent(

@@ -101,7 +101,10 @@ final class Apis {
   }
 
   /**
-   * Whether a call into a library sends a message. The method's name must suggest a send, and the receiver must be named like the client of a message broker. In Java, the name of the receiver's type is used if the type is known. In the other languages, some method names, such as {@code basic_publish}, count as a send even if the receiver is not named like such a client.
+   * Whether a call into a library sends a message. The method's name must suggest a send, and the
+   * receiver must be named like the client of a message broker. In Java, the name of the receiver's
+   * type is used if the type is known. In the other languages, some method names, such as {@code
+   * basic_publish}, count as a send even if the receiver is not named like such a client.
    */
   static boolean publishes(Call call, Language language) {
     if (call.receiver().isEmpty() || receiverIs(NOT_A_BROKER, call) || isOutbox(call)) {
@@ -118,7 +121,10 @@ final class Apis {
   }
 
   /**
-   * Whether a call changes data, judging by the names of its method and its receiver. If the scanned source contains the body of the called function, the scanner normally examines that body instead of relying on the names. The methods of a repository class are always judged by name, because their writes are often hidden in a driver or an ORM.
+   * Whether a call changes data, judging by the names of its method and its receiver. If the
+   * scanned source contains the body of the called function, the scanner normally examines that
+   * body instead of relying on the names. The methods of a repository class are always judged by
+   * name, because their writes are often hidden in a driver or an ORM.
    *
    * @param libraryTypes the types from libraries that the receiver is or extends. A type counts as
    *     a library type if the scanned source does not declare it.
@@ -152,7 +158,9 @@ final class Apis {
 
   /**
    * Whether a call may change data in a transaction. The scanner uses this guess when the scanned
-   * source does not contain the body of the called method. An ORM stores changed entities at the commit, so even a setter may change data. The guess therefore includes any call that is made only for its effect on an object.
+   * source does not contain the body of the called method. An ORM stores changed entities at the
+   * commit, so even a setter may change data. The guess therefore includes any call that is made
+   * only for its effect on an object.
    */
   static boolean mayChange(Call call) {
     if (receiverIs(NEVER_STORED, call)

@@ -10,9 +10,12 @@ import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * Finds the callbacks in the scanned source code that run after the commit or on another thread. An application often passes such a callback, for example a lambda, to one of its own methods, which runs the callback later. That method is called a <i>helper</i> here.
+ * Finds the callbacks in the scanned source code that run after the commit or on another thread. An
+ * application often passes such a callback, for example a lambda, to one of its own methods, which
+ * runs the callback later. That method is called a <i>helper</i> here.
  *
- * <p>Each scanned call has a {@link Scope}, which says when the call runs relative to the database transaction. This class gives the calls inside a callback the scope in which the callback is run.
+ * <p>Each scanned call has a {@link Scope}, which says when the call runs relative to the database
+ * transaction. This class gives the calls inside a callback the scope in which the callback is run.
  */
 final class Callbacks {
 

@@ -55,7 +55,10 @@ final class Findings {
   /**
    * Creates an instance without findings.
    *
-   * <p>Two kinds of code behave differently once a send goes through the outbox: a send in an exception handler, and a callback that is attached to a send. The report warns about both (see {@link #caution}). The argument {@code notices} finds such code. It takes a routine, which is a scanned method or function, and searches that routine and the code that the routine calls.
+   * <p>Two kinds of code behave differently once a send goes through the outbox: a send in an
+   * exception handler, and a callback that is attached to a send. The report warns about both (see
+   * {@link #caution}). The argument {@code notices} finds such code. It takes a routine, which is a
+   * scanned method or function, and searches that routine and the code that the routine calls.
    */
   Findings(Settings settings, Transactions transactions, Function<Routine, Set<Place>> notices) {
     this.notices = notices;

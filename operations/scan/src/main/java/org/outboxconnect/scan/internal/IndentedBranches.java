@@ -32,10 +32,13 @@ final class IndentedBranches {
   private long openInHeader;
 
   /**
-   * A block of the scanned file that has begun and has not yet ended. A block consists of one line and the more deeply indented lines that follow it.
+   * A block of the scanned file that has begun and has not yet ended. A block consists of one line
+   * and the more deeply indented lines that follow it.
    *
-   * @param header the branch in which the calls on the block's first line run, such as the calls in the condition of an {@code if}
-   * @param choice the branch that groups this block with its alternatives. For example, an {@code if} block and its {@code else} block have the same {@code choice}
+   * @param header the branch in which the calls on the block's first line run, such as the calls in
+   *     the condition of an {@code if}
+   * @param choice the branch that groups this block with its alternatives. For example, an {@code
+   *     if} block and its {@code else} block have the same {@code choice}
    */
   private record Block(int indent, String code, Branch header, Branch body, Branch choice) {}
 

@@ -54,7 +54,10 @@ final class JavaCalls {
   private final Set<String> created = new HashSet<>();
 
   /**
-   * Records which calls are inside each callback. A callback is a lambda, a method reference or an anonymous class. The list {@link Routine#calls} has all calls of the scanned method, including the calls inside its callbacks. Each array in this map holds two indexes into that list: the index of the callback's first call, and the index after its last call.
+   * Records which calls are inside each callback. A callback is a lambda, a method reference or an
+   * anonymous class. The list {@link Routine#calls} has all calls of the scanned method, including
+   * the calls inside its callbacks. Each array in this map holds two indexes into that list: the
+   * index of the callback's first call, and the index after its last call.
    */
   private final IdentityHashMap<Node, int[]> bodies = new IdentityHashMap<>();
 
@@ -267,7 +270,9 @@ final class JavaCalls {
   }
 
   /**
-   * Whether nothing uses the call's result. If the call is a method reference or the whole body of a lambda, the source does not show whether the result is used. In both cases, the result counts as unused.
+   * Whether nothing uses the call's result. If the call is a method reference or the whole body of
+   * a lambda, the source does not show whether the result is used. In both cases, the result counts
+   * as unused.
    */
   private static boolean isStatement(Node at) {
     // For a method call, "at" is the node of the method's name. Its parent is the call, so the

@@ -8,9 +8,14 @@ import org.outboxconnect.scan.internal.Routine.Scope;
 /**
  * A message that the scanned code sends to a broker.
  *
- * <p>A <i>routine</i> is a method or function of the scanned code. To find a dual write, {@link Analysis} starts at the routine that sends the message. It then examines that routine's callers, and their callers, until it finds a routine that also writes to the database. The <i>current routine</i> is the routine that the analysis has reached so far.
+ * <p>A <i>routine</i> is a method or function of the scanned code. To find a dual write, {@link
+ * Analysis} starts at the routine that sends the message. It then examines that routine's callers,
+ * and their callers, until it finds a routine that also writes to the database. The <i>current
+ * routine</i> is the routine that the analysis has reached so far.
  *
- * <p>An <i>in-process event</i> is an event that stays inside the application, such as a Spring application event. If the listener of an in-process event sends the message, the analysis continues from that listener to the routines that raise the event.
+ * <p>An <i>in-process event</i> is an event that stays inside the application, such as a Spring
+ * application event. If the listener of an in-process event sends the message, the analysis
+ * continues from that listener to the routines that raise the event.
  *
  * @param scope when the message is sent, as seen from the current routine, for example after the
  *     commit
@@ -18,11 +23,13 @@ import org.outboxconnect.scan.internal.Routine.Scope;
  *     callback that runs after the commit or on another thread; null if no such listener or
  *     callback is involved
  * @param event the type of in-process event that the listener takes; empty if it takes any type
- * @param topic the topic's name, in the format of {@link Argument#text()}. It is known only if the message is sent with a Spring class such as {@code KafkaTemplate}.
+ * @param topic the topic's name, in the format of {@link Argument#text()}. It is known only if the
+ *     message is sent with a Spring class such as {@code KafkaTemplate}.
  * @param parameter the index of the current routine's parameter that holds the in-process event.
  *     For a message that is sent without such an event, it is the index of the parameter that holds
  *     the topic. It is -1 if there is no such parameter.
- * @param withChange whether the code that sends the message can, in the same run, also make a call that may change data, such as a call to a setter of an ORM entity
+ * @param withChange whether the code that sends the message can, in the same run, also make a call
+ *     that may change data, such as a call to a setter of an ORM entity
  */
 record Publish(
     Kind kind,
@@ -75,7 +82,10 @@ record Publish(
   }
 
   /**
-   * Returns this message as seen from a routine that raises the in-process event, either directly or through the routines that it calls. When the analysis moves from the listener to the routine that raises the event, this method resets {@code withChange}. The listener's data changes therefore do not count as changes of the raising routine.
+   * Returns this message as seen from a routine that raises the in-process event, either directly
+   * or through the routines that it calls. When the analysis moves from the listener to the routine
+   * that raises the event, this method resets {@code withChange}. The listener's data changes
+   * therefore do not count as changes of the raising routine.
    */
   Publish raised(Kind how, String type, int holder) {
     return new Publish(how, scope, origin, type, topic, holder, kind != Kind.SEND && withChange);

@@ -33,7 +33,9 @@ final class Routine {
    * @param receiver the name of the object on which the method is called, such as {@code orders} in
    *     {@code this.orders.save(order)}; empty if the call names no object
    * @param type the declared type of the receiver; empty if it is unknown
-   * @param command whether the call's purpose is to change an object that may be stored in the database. An example is a call of an entity's setter. The scanner assumes this purpose if the call's result is unused and the routine did not create the receiver.
+   * @param command whether the call's purpose is to change an object that may be stored in the
+   *     database. An example is a call of an entity's setter. The scanner assumes this purpose if
+   *     the call's result is unused and the routine did not create the receiver.
    * @param arguments the call's arguments; null if even their number is unknown, as for a method
    *     reference
    */
@@ -99,7 +101,7 @@ final class Routine {
    * @param receiver the index in {@link #calls} of the call that receives the callback as an
    *     argument
    * @param argument the index of the callback among the arguments of that call
- * @param from the index in {@link #calls} of the first call inside the callback
+   * @param from the index in {@link #calls} of the first call inside the callback
    * @param to the index after the last call inside the callback
    */
   record Callback(int receiver, int argument, int from, int to) {}

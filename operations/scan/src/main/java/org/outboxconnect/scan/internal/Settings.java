@@ -49,7 +49,10 @@ final class Settings {
   }
 
   /**
-   * Reads the file's properties if it is a Spring Boot configuration file. If the file is malformed, the properties of its directory are discarded, so no topic counts as listed in {@code outbox.kafka.topics}. If the file is a Maven or Gradle build file, this method only notes whether the file mentions our Spring Boot starter.
+   * Reads the file's properties if it is a Spring Boot configuration file. If the file is
+   * malformed, the properties of its directory are discarded, so no topic counts as listed in
+   * {@code outbox.kafka.topics}. If the file is a Maven or Gradle build file, this method only
+   * notes whether the file mentions our Spring Boot starter.
    */
   void read(String path, String text) throws IOException {
     hasStarter |= BUILD_FILE.matcher(path).matches() && STARTER.matcher(text).find();

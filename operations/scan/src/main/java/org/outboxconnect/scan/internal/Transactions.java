@@ -76,7 +76,8 @@ final class Transactions {
   /**
    * Returns the method that needs {@code @Transactional} for the routine to run in a transaction.
    * Usually that is the routine itself. However, Spring ignores the annotation when a bean calls
-   * its own method. So if another method of the same bean calls the routine, the result is the bean's outermost method in that chain of calls.
+   * its own method. So if another method of the same bean calls the routine, the result is the
+   * bean's outermost method in that chain of calls.
    */
   Routine methodToAnnotate(Routine routine) {
     return outermost(routine, new HashSet<>());

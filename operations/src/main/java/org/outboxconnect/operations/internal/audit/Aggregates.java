@@ -87,9 +87,13 @@ final class Aggregates {
   }
 
   /**
-   * Whether the last Kafka record that was read for this aggregate is a duplicate, was sent again by {@code outboxctl replay}, or belongs to no audited row. The result is false if that record is the first delivery of an audited row.
- *
- * <p>In a compacted topic, the last record may have replaced the aggregate's earlier records. So if the result is true for such a topic, the audit does not report the earlier records as missing.
+   * Whether the last Kafka record that was read for this aggregate is a duplicate, was sent again
+   * by {@code outboxctl replay}, or belongs to no audited row. The result is false if that record
+   * is the first delivery of an audited row.
+   *
+   * <p>In a compacted topic, the last record may have replaced the aggregate's earlier records. So
+   * if the result is true for such a topic, the audit does not report the earlier records as
+   * missing.
    */
   boolean endsWithOtherRecord(int aggregate) {
     return endsWithOtherRecord[aggregate];

@@ -22,8 +22,12 @@ import org.outboxconnect.records.internal.header.InvalidHeadersException;
 /**
  * Computes the checksums with which {@code outboxctl audit} compares an outbox row with its Kafka
  * record. One checksum covers the payload, and another covers the headers that the relay builds
- * from the row. <p>Debezium or an SMT can add further headers to the record, and the record's checksum must leave those out. The comparison therefore needs the names of the headers that the row's checksum covers. That list of names is called the row's <i>shape</i>.
- * Each distinct shape is stored once, and rows refer to it by number.
+ * from the row.
+ *
+ * <p>Debezium or an SMT can add further headers to the record, and the record's checksum must leave
+ * those out. The comparison therefore needs the names of the headers that the row's checksum
+ * covers. That list of names is called the row's <i>shape</i>. Each distinct shape is stored once,
+ * and rows refer to it by number.
  */
 final class Checksums {
 
@@ -49,7 +53,9 @@ final class Checksums {
   private long uncompared;
 
   Checksums(HeaderSelection selection) {
-    // Leave the optional header createdAt out of the checksum. The relay may have sent the older rows before it was configured to write that header. The records of those rows then lack the header.
+    // Leave the optional header createdAt out of the checksum. The relay may have sent the older
+    // rows before it was configured to write that header. The records of those rows then lack the
+    // header.
     this.selection = new HeaderSelection(selection.included(), selection.excluded(), false, "");
   }
 
@@ -96,7 +102,9 @@ final class Checksums {
       return known;
     } else if (nameCharacters > MAX_NAME_CHARACTERS) {
       // The stored header names have exceeded their size limit, so store no further shape, and do
-      // not compare this row's headers. The limit also ensures that a shape's number fits in a short. These shapes normally contain the header name eventType, which has 9 characters, and 22,223 such shapes are enough to exceed the limit.
+      // not compare this row's headers. The limit also ensures that a shape's number fits in a
+      // short. These shapes normally contain the header name eventType, which has 9 characters, and
+      // 22,223 such shapes are enough to exceed the limit.
       uncompared++;
       return UNCOMPARED;
     }

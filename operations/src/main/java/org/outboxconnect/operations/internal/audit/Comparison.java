@@ -44,7 +44,9 @@ final class Comparison implements Consumer<Row> {
 
   /**
    * The topics in which a record may be in a different partition than Kafka's default partitioner
-   * would choose for its key. If a record is missing, the audit checks whether Kafka may have deleted it from its partition. For these topics, the key does not show which partition that was, so the audit checks all partitions.
+   * would choose for its key. If a record is missing, the audit checks whether Kafka may have
+   * deleted it from its partition. For these topics, the key does not show which partition that
+   * was, so the audit checks all partitions.
    */
   private final Set<String> repartitioned = new HashSet<>();
 
@@ -184,7 +186,12 @@ final class Comparison implements Consumer<Row> {
   }
 
   /**
-   * Reports a record as out of order if it arrived after a later event of its aggregate. <p>Nothing is reported if retention or compaction may have removed an earlier record of the same event. Suppose that events A and B arrived in order, and that the relay then sent A again. Once Kafka has removed the first record of A, the topic shows B before A, although the order was correct.
+   * Reports a record as out of order if it arrived after a later event of its aggregate.
+   *
+   * <p>Nothing is reported if retention or compaction may have removed an earlier record of the
+   * same event. Suppose that events A and B arrived in order, and that the relay then sent A again.
+   * Once Kafka has removed the first record of A, the topic shows B before A, although the order
+   * was correct.
    */
   private void compareOrder(int row, int aggregate, ConsumerRecord<byte[], byte[]> record) {
     int newest = aggregates.newestRow(aggregate);

@@ -17,14 +17,19 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.postgresql.PGConnection;
 import org.postgresql.copy.CopyOut;
 
-/** Reads the rows of an outbox that match a filter. The command {@code outboxctl audit} compares these rows with the records in Kafka. */
+/**
+ * Reads the rows of an outbox that match a filter. The command {@code outboxctl audit} compares
+ * these rows with the records in Kafka.
+ */
 record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
 
   /** The conditions that select the rows to audit. A null component matches every row. */
   record Filter(@Nullable String aggregateType, @Nullable String since, @Nullable String until) {}
 
   /**
-   * Selects the rows of one pass. The audit reads the outbox in several passes, so that the rows of each pass fit in memory. The component {@code of} is the number of passes. A row belongs to this pass if the hash of its aggregate ID, modulo the number of passes, equals {@code number}.
+   * Selects the rows of one pass. The audit reads the outbox in several passes, so that the rows of
+   * each pass fit in memory. The component {@code of} is the number of passes. A row belongs to
+   * this pass if the hash of its aggregate ID, modulo the number of passes, equals {@code number}.
    */
   record Part(int number, int of) {}
 

@@ -15,7 +15,10 @@ import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.records.internal.header.HeaderSelection;
 
-/** Describes how the relay of an outbox turns rows into Kafka records, for example how it names their topics. */
+/**
+ * Describes how the relay of an outbox turns rows into Kafka records, for example how it names
+ * their topics.
+ */
 public final class Routing {
 
   /**

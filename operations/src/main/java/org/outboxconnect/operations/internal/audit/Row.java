@@ -64,7 +64,9 @@ final class Row implements OutboxRow {
   }
 
   /**
-   * Returns the value that the row's Kafka record should have, which is the decoded payload. The row's headers name the payload's format. If the payload cannot be decoded in that format, this method returns the payload as it is stored.
+   * Returns the value that the row's Kafka record should have, which is the decoded payload. The
+   * row's headers name the payload's format. If the payload cannot be decoded in that format, this
+   * method returns the payload as it is stored.
    */
   byte @Nullable [] value() {
     try {

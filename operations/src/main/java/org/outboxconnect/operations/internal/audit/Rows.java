@@ -4,9 +4,9 @@ import java.util.UUID;
 import java.util.function.IntPredicate;
 
 /**
- * Holds the outbox rows that {@code outboxctl audit} compares with Kafka's records. A row is identified by its
- * number, which is its index in primitive arrays. To save memory, only checksums of its payload and
- * headers are kept.
+ * Holds the outbox rows that {@code outboxctl audit} compares with Kafka's records. A row is
+ * identified by its number, which is its index in primitive arrays. To save memory, only checksums
+ * of its payload and headers are kept.
  */
 final class Rows {
 
@@ -27,7 +27,8 @@ final class Rows {
     PARKED,
     QUARANTINED,
     /**
-     * The audit has read a Kafka record for this row. A record that {@code outboxctl replay} has sent again on an operator's request does not count, and sets {@link #REPLAYED} instead.
+     * The audit has read a Kafka record for this row. A record that {@code outboxctl replay} has
+     * sent again on an operator's request does not count, and sets {@link #REPLAYED} instead.
      */
     ARRIVED,
     REPLAYED,
@@ -36,7 +37,11 @@ final class Rows {
   }
 
   /**
-   * The checksums of the payload and the headers of a row or record. The header checksum covers only the headers that the relay builds from the row, because Debezium or an SMT can add others to the record. The names of the covered headers can differ from row to row. {@link Checksums} stores each distinct list of names under a number, and {@code shape} is the number of this row's list.
+   * The checksums of the payload and the headers of a row or record. The header checksum covers
+   * only the headers that the relay builds from the row, because Debezium or an SMT can add others
+   * to the record. The names of the covered headers can differ from row to row. {@link Checksums}
+   * stores each distinct list of names under a number, and {@code shape} is the number of this
+   * row's list.
    */
   record Content(int payload, int headers, short shape) {}
 

@@ -83,7 +83,11 @@ final class Round {
 
   /**
    * Sets the output field {@code completed} to the jobs that succeeded. Call it after the plan from
-   * {@link #asPlan} has been applied. <p>The plan writes the same field, but with a wrong value. This class catches the exception of a failed job, so the plan does not see the failure, and lists that job as completed too. This method overwrites the plan's value.
+   * {@link #asPlan} has been applied.
+   *
+   * <p>The plan writes the same field, but with a wrong value. This class catches the exception of
+   * a failed job, so the plan does not see the failure, and lists that job as completed too. This
+   * method overwrites the plan's value.
    */
   void reportCompleted() {
     output.field("completed", completed);

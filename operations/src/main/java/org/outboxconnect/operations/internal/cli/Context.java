@@ -27,7 +27,9 @@ import org.outboxconnect.storeadmin.StoreUrl;
 public final class Context implements AutoCloseable {
 
   /**
-   * The timeout for stores other than PostgreSQL. It has to be long enough for {@code outboxctl replay}, the command that publishes retained events again. That command counts the events that it would publish, and counting can be slow.
+   * The timeout for stores other than PostgreSQL. It has to be long enough for {@code outboxctl
+   * replay}, the command that publishes retained events again. That command counts the events that
+   * it would publish, and counting can be slow.
    */
   private static final Duration STORE_TIMEOUT = Duration.ofMinutes(2);
 
@@ -200,7 +202,9 @@ public final class Context implements AutoCloseable {
   }
 
   /**
-   * Returns the connectors of an outbox. If {@code --connector} is given, the result is the connector that the option names. Without that option, the result lists the connectors that relay the given outbox, which is usually one connector, or one per shard.
+   * Returns the connectors of an outbox. If {@code --connector} is given, the result is the
+   * connector that the option names. Without that option, the result lists the connectors that
+   * relay the given outbox, which is usually one connector, or one per shard.
    */
   public List<Connector> connectorsOf(Outbox outbox) {
     List<Connector> selected = selectedConnectors();

@@ -38,9 +38,11 @@ record AccessChecks(PostgresDatabase database, Report report, Roles roles) {
           .formatted(MAY_CONNECT);
 
   /**
-   * Finds the login roles that are unrelated to the outbox, but have the replication privilege and may connect to this database. Such a login can read events, because logical decoding ignores table privileges. The
-   * query leaves out the logins that are meant to replicate: those of standbys, those that are
-   * connected to this database, and the members of this outbox's owner role or relay role.
+   * Finds the login roles that are unrelated to the outbox, but have the replication privilege and
+   * may connect to this database. Such a login can read events, because logical decoding ignores
+   * table privileges. The query leaves out the logins that are meant to replicate: those of
+   * standbys, those that are connected to this database, and the members of this outbox's owner
+   * role or relay role.
    */
   private static final String OTHER_REPLICATORS =
       """

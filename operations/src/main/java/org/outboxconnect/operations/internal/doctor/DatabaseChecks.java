@@ -261,7 +261,8 @@ final class DatabaseChecks {
   /**
    * Recommends a safety copy of every event if the server can invalidate the slot. The
    * recommendation is reported as advice, which does not affect the exit code, even with {@code
-   * --production}. This keeps the exit code at 0 for a setup that passes {@code outboxctl doctor} in an earlier release.
+   * --production}. This keeps the exit code at 0 for a setup that passes {@code outboxctl doctor}
+   * in an earlier release.
    */
   private void adviseCopies(List<Outbox> outboxes) throws SQLException {
     for (Outbox outbox : outboxes) {
@@ -279,9 +280,10 @@ final class DatabaseChecks {
   }
 
   /**
-   * Reports standbys that may lack a usable copy of the outbox's slot. Promoting such a standby can lose undelivered events. A slot that several outboxes
-   * share is checked only once. After a standby has been reported under the rule {@code
-   * standby-unsynced}, no further slots are checked.
+   * Reports standbys that may lack a usable copy of the outbox's slot. Promoting such a standby can
+   * lose undelivered events. A slot that several outboxes share is checked only once. After a
+   * standby has been reported under the rule {@code standby-unsynced}, no further slots are
+   * checked.
    */
   private void copies(Outbox state) throws SQLException {
     if (!watchedSlots.add(state.slot()) || report.has("standby-unsynced")) {

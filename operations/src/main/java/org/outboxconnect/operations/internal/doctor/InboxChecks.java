@@ -93,7 +93,10 @@ final class InboxChecks {
         "Pruning after %s could let an event be applied twice, so outboxctl cleanup refuses, and the inbox grows"
             .formatted(keep);
     switch (reason.kind()) {
-      // Do not report OFFSETS_EXPIRE, because it never comes without OFFSETS_SET_BACK, which is reported below. Both reasons concern a topic that keeps its records for longer than the inbox keeps its rows. The user can only accept both risks together, with the option --trust-offsets.
+      // Do not report OFFSETS_EXPIRE, because it never comes without OFFSETS_SET_BACK, which is
+      // reported below. Both reasons concern a topic that keeps its records for longer than the
+      // inbox keeps its rows. The user can only accept both risks together, with the option
+      // --trust-offsets.
       case OFFSETS_EXPIRE -> {}
       case CONSUMER_UNKNOWN, KAFKA_UNREADABLE, NO_OFFSETS ->
           report.unchecked("Inbox pruning", reason.problem());

@@ -96,7 +96,9 @@ final class NeighbourChecks {
 
   /**
    * Returns the prefixes of the logical decoding messages that the outboxes produce. Writers emit
-   * such messages in the mode {@code WAL_MESSAGE}. A relay that uses Debezium's {@code PostgresConnector} can emit such messages too, as heartbeats, because some released presets call {@code pg_logical_emit_message} in {@code heartbeat.action.query}.
+   * such messages in the mode {@code WAL_MESSAGE}. A relay that uses Debezium's {@code
+   * PostgresConnector} can emit such messages too, as heartbeats, because some released presets
+   * call {@code pg_logical_emit_message} in {@code heartbeat.action.query}.
    */
   private static List<String> messagePrefixes(List<Outbox> outboxes, List<Relay> relays) {
     Stream<String> heartbeats =

@@ -34,7 +34,8 @@ record NoRegistryChecks(Context context, PostgresDatabase database, Report repor
       report.unchecked("The one-table setup", monitor.failure());
     }
     // If the database also has an inbox, report the findings of a one-table outbox only as advice,
-    // which does not affect the exit code. The reason is compatibility. If a database has both an inbox and a one-table outbox, earlier releases overlook the outbox and exit with 0.
+    // which does not affect the exit code. The reason is compatibility. If a database has both an
+    // inbox and a one-table outbox, earlier releases overlook the outbox and exit with 0.
     boolean isAdvice = context.store().inbox().isInstalled();
     for (Finding found : monitor.beyond(oneTable, List.of())) {
       if (isAdvice) {

@@ -6,9 +6,13 @@ import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.server.Outbox;
 
 /**
- * Reports those findings about a connector that can be fixed only by changing the format of its Kafka records.
+ * Reports those findings about a connector that can be fixed only by changing the format of its
+ * Kafka records.
  *
- * <p>An <i>adopted table</i> is an application's own outbox table. A trigger forwards its new rows to a standard outbox. The events of such a table already have consumers, which depend on the current format. If the connector relays an adopted table, this class therefore reports the findings only as advice, which does not affect the exit code.
+ * <p>An <i>adopted table</i> is an application's own outbox table. A trigger forwards its new rows
+ * to a standard outbox. The events of such a table already have consumers, which depend on the
+ * current format. If the connector relays an adopted table, this class therefore reports the
+ * findings only as advice, which does not affect the exit code.
  */
 record RecordFormat(Context context, Report report, Relay relay) {
 

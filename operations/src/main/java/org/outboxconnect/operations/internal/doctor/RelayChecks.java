@@ -74,7 +74,11 @@ final class RelayChecks {
   private List<Connector> connectorsOf(Outbox state, List<Connector> candidates)
       throws SQLException {
 
-    // A matching slot name does not prove that a CDC connector relays this outbox. The registry has a slot name for every outbox, even for an outbox that uses no slot, and the connector of another outbox may use a slot of that name. So keep a CDC connector only if this outbox's events are delivered through a slot, or if the outbox's registered publication contains the outbox table.
+    // A matching slot name does not prove that a CDC connector relays this outbox. The registry has
+    // a slot name for every outbox, even for an outbox that uses no slot, and the connector of
+    // another outbox may use a slot of that name. So keep a CDC connector only if this outbox's
+    // events are delivered through a slot, or if the outbox's registered publication contains the
+    // outbox table.
     List<Connector> found =
         Connector.relaying(state, context.database().url(), candidates).stream()
             .filter(

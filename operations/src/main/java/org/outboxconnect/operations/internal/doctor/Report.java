@@ -22,7 +22,8 @@ import org.outboxconnect.operations.internal.server.MonitorView;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
 /**
- * Collects and prints the findings of {@code outboxctl doctor}, and the list of what the command could not check.
+ * Collects and prints the findings of {@code outboxctl doctor}, and the list of what the command
+ * could not check.
  */
 final class Report {
 
@@ -135,7 +136,9 @@ final class Report {
   }
 
   /**
-   * Adds advice about a condition for which the monitor raises an alert. If the report has no findings, its closing summary names the rule that detected this condition, instead of saying "No findings".
+   * Adds advice about a condition for which the monitor raises an alert. If the report has no
+   * findings, its closing summary names the rule that detected this condition, instead of saying
+   * "No findings".
    */
   void adviseOfAlert(org.outboxconnect.storeadmin.Finding found) {
     advise(found.rule(), found.subject() + ": " + found.message());
@@ -191,7 +194,10 @@ final class Report {
   }
 
   /**
-   * Runs the check of one server if the user has given its address. {@code option} is the command-line option for that address. Without the address, the report lists the server as not checked, and tells the user to add the option. Returns whether the check ran without an exception.
+   * Runs the check of one server if the user has given its address. {@code option} is the
+   * command-line option for that address. Without the address, the report lists the server as not
+   * checked, and tells the user to add the option. Returns whether the check ran without an
+   * exception.
    */
   boolean server(String name, boolean given, String option, Check check) {
     if (!given) {

@@ -5,9 +5,12 @@ import java.util.List;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
 /**
- * Checks how the tables of Outbox Connect use disk space. It reports tables that are mostly empty, and indexes that are invalid because their rebuild has failed.
+ * Checks how the tables of Outbox Connect use disk space. It reports tables that are mostly empty,
+ * and indexes that are invalid because their rebuild has failed.
  *
- * <p>Our busy tables have {@code vacuum_truncate} turned off, because truncating a table can cancel queries on a standby. If such a table grows during a backlog of events, vacuum does not return the empty space to the operating system afterwards.
+ * <p>Our busy tables have {@code vacuum_truncate} turned off, because truncating a table can cancel
+ * queries on a standby. If such a table grows during a backlog of events, vacuum does not return
+ * the empty space to the operating system afterwards.
  */
 record SpaceChecks(PostgresDatabase database, Report report) {
 

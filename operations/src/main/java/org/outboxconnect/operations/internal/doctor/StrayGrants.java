@@ -8,7 +8,12 @@ import org.outboxconnect.operations.internal.server.Roles;
 /**
  * Finds roles that were probably granted the wrong outbox role. There are two kinds of outbox role.
  * A shared role, such as {@code outbox_writer}, exists once for the whole server. An installation's
- * own roles have a suffix, as in {@code outbox_writer_shop}. <p>Suppose that {@code outbox_writer} gives access to the outbox in the database {@code billing}, but not to the outbox in {@code shop}. If a member of {@code outbox_writer} seems to use only {@code shop}, it probably needs {@code outbox_writer_shop} instead. This check reports such a member.
+ * own roles have a suffix, as in {@code outbox_writer_shop}.
+ *
+ * <p>Suppose that {@code outbox_writer} gives access to the outbox in the database {@code billing},
+ * but not to the outbox in {@code shop}. If a member of {@code outbox_writer} seems to use only
+ * {@code shop}, it probably needs {@code outbox_writer_shop} instead. This check reports such a
+ * member.
  */
 record StrayGrants(PostgresDatabase database, Report report, Roles roles) {
 

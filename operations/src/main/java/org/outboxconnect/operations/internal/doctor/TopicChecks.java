@@ -242,7 +242,9 @@ final class TopicChecks {
    * Checks the size limit of a topic that is listed in the connector setting {@code
    * explicit.topics}. That setting lists the topics that an application may name itself when it
    * writes an event. Unlike {@link #checkDerived}, this check only warns, and accepts any cleanup
-   * policy. The reason is that the application has chosen the topic's settings. Before the application used the outbox, it sent the same records with its own producer, so those records already comply with the settings.
+   * policy. The reason is that the application has chosen the topic's settings. Before the
+   * application used the outbox, it sent the same records with its own producer, so those records
+   * already comply with the settings.
    */
   private void checkListed(Relay relay, Topic topic, long largest) {
     if (topic.number("max.message.bytes") < largest + OVERHEAD) {

@@ -99,7 +99,8 @@ final class Adoption {
 
   /**
    * Returns a copy of {@code outbox} in which the slot and the publication are those of the
-   * previous relay. The caller uses this method if the outbox has no slot of its own yet. The outbox then takes over the previous relay's slot and publication.
+   * previous relay. The caller uses this method if the outbox has no slot of its own yet. The
+   * outbox then takes over the previous relay's slot and publication.
    */
   Outbox slotNames(PostgresDatabase database, Outbox outbox) throws SQLException {
     String slot = requireNonNull(arguments.get("slot_name"));

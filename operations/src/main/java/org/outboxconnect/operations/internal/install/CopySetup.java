@@ -78,13 +78,19 @@ final class CopySetup {
   }
 
   /**
-   * Plans the step that makes the writers of a new outbox store a safety copy of every event. The step is needed only if the server's settings allow it to invalidate the outbox's slot.
- *
- * <p>The copies produce additional WAL, which every logical slot of the server would retain. If the server has other logical slots, this method therefore plans no step, and only prints a recommendation.
+   * Plans the step that makes the writers of a new outbox store a safety copy of every event. The
+   * step is needed only if the server's settings allow it to invalidate the outbox's slot.
+   *
+   * <p>The copies produce additional WAL, which every logical slot of the server would retain. If
+   * the server has other logical slots, this method therefore plans no step, and only prints a
+   * recommendation.
    */
   void planNewOutbox(Adoption adoption) throws SQLException {
     String table = target.planned().table();
-    // The last argument of CopyAdvice.of names this outbox's own slots, which must not count as other slots. The outbox is new, so it owns an existing slot only if --adopt takes that slot over from the adopted table's previous relay. In any other case, an existing slot with the planned name also serves another outbox, and so counts as one of the other slots.
+    // The last argument of CopyAdvice.of names this outbox's own slots, which must not count as
+    // other slots. The outbox is new, so it owns an existing slot only if --adopt takes that slot
+    // over from the adopted table's previous relay. In any other case, an existing slot with the
+    // planned name also serves another outbox, and so counts as one of the other slots.
     CopyAdvice advice =
         CopyAdvice.of(database, table, adoption.hasSlot() ? target.planned().slots() : List.of());
     if (advice == null || mayHaveCopySetting(table)) {

@@ -76,7 +76,12 @@ final class Deployment {
   }
 
   /**
-   * Selects the connectors that count as this outbox's existing relay. <p>A connector is <i>unconfirmed</i> if its settings fit this outbox but could also refer to another database; see {@link Readers}. An unconfirmed connector counts as the existing relay only if the database shows that a relay is at work: a slot of this outbox is active, or a polling relay is connected. Even then, {@code install} never changes that connector.
+   * Selects the connectors that count as this outbox's existing relay.
+   *
+   * <p>A connector is <i>unconfirmed</i> if its settings fit this outbox but could also refer to
+   * another database; see {@link Readers}. An unconfirmed connector counts as the existing relay
+   * only if the database shows that a relay is at work: a slot of this outbox is active, or a
+   * polling relay is connected. Even then, {@code install} never changes that connector.
    */
   private void selectExisting() throws SQLException {
     boolean isPolling = target.relay() == Relay.POLLING;
@@ -269,7 +274,9 @@ final class Deployment {
     } else {
       // Move the connector from Debezium's PostgresConnector to OutboxCdcSource. Remove the table
       // filters, Debezium's guardrail.* settings and the heartbeat query, because OutboxCdcSource
-      // does not need them. Most of these settings would only be ignored, but a table filter could do harm. The filter could exclude an outbox that is added later, and OutboxCdcSource would then reject the configuration.
+      // does not need them. Most of these settings would only be ignored, but a table filter could
+      // do harm. The filter could exclude an outbox that is added later, and OutboxCdcSource would
+      // then reject the configuration.
       result
           .config()
           .keySet()

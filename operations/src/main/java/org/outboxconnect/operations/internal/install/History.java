@@ -16,9 +16,14 @@ import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.SchemaScripts;
 
 /**
- * The table in which Flyway or Liquibase has recorded our migrations. {@code outboxctl install} adds an entry to this history table for each migration that it applies. Without that entry, Flyway or Liquibase would run the migration again and fail.
+ * The table in which Flyway or Liquibase has recorded our migrations. {@code outboxctl install}
+ * adds an entry to this history table for each migration that it applies. Without that entry,
+ * Flyway or Liquibase would run the migration again and fail.
  *
- * <p>To add an entry, this class has to know the migration's Flyway version or Liquibase ID. It knows them only if the user has the <i>documented setup</i> of docs/guides/install.md. In that setup, a Flyway history table contains only our migrations, under our version numbers. Liquibase change sets have IDs such as {@code outbox-1}.
+ * <p>To add an entry, this class has to know the migration's Flyway version or Liquibase ID. It
+ * knows them only if the user has the <i>documented setup</i> of docs/guides/install.md. In that
+ * setup, a Flyway history table contains only our migrations, under our version numbers. Liquibase
+ * change sets have IDs such as {@code outbox-1}.
  */
 record History(String table, boolean isFlyway) {
 
@@ -66,7 +71,8 @@ record History(String table, boolean isFlyway) {
 
   /**
    * Returns an INSERT statement for each migration that the history table lacks, keyed by the
-   * migration's version. Without the documented setup, no entries can be added. This method then throws if any migration still has to be applied, and otherwise returns an empty map.
+   * migration's version. Without the documented setup, no entries can be added. This method then
+   * throws if any migration still has to be applied, and otherwise returns an empty map.
    */
   NavigableMap<Integer, String> missingEntries(PostgresDatabase database, Migrations migrations)
       throws SQLException {
@@ -103,9 +109,7 @@ record History(String table, boolean isFlyway) {
         .collect(Collectors.joining(" OR "));
   }
 
-  /**
-   * Whether this history table follows the documented setup, which the class comment describes.
-   */
+  /** Whether this history table follows the documented setup, which the class comment describes. */
   private boolean isDocumented(PostgresDatabase database, Migrations migrations)
       throws SQLException {
     return database.holds(

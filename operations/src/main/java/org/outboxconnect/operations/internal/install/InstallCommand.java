@@ -184,7 +184,9 @@ public final class InstallCommand extends Subcommand {
 
   /**
    * Plans and applies each {@link Correction} that is needed. Returns false if a correction was
-   * shown but not applied, as with {@code --dry-run} or {@code --print-sql}. The caller then has to stop, because the remaining steps of {@code install} can be planned only after the correction has been applied.
+   * shown but not applied, as with {@code --dry-run} or {@code --print-sql}. The caller then has to
+   * stop, because the remaining steps of {@code install} can be planned only after the correction
+   * has been applied.
    */
   private boolean correctRegistry(Context context, Migrations migrations, @Nullable String path)
       throws Exception {
@@ -421,8 +423,16 @@ public final class InstallCommand extends Subcommand {
   }
 
   /**
-   * Whether a PostgreSQL event trigger could refuse the DDL that regenerates the write functions. A relay runs that DDL when it registers at its first start. If the result is true, {@code install} generates the write functions for the relay in advance, so that the relay does not have to run the DDL.
- * @param knowsRelay whether {@code install} creates the connector itself. If true, every enabled event trigger for that DDL counts. If false, the user may deploy another kind of relay than {@code install} expects, and functions that were generated in advance would be the wrong ones. To avoid that risk where possible, the method then counts only a trigger that can raise an error, and ignores a trigger that merely audits DDL.
+   * Whether a PostgreSQL event trigger could refuse the DDL that regenerates the write functions. A
+   * relay runs that DDL when it registers at its first start. If the result is true, {@code
+   * install} generates the write functions for the relay in advance, so that the relay does not
+   * have to run the DDL.
+   *
+   * @param knowsRelay whether {@code install} creates the connector itself. If true, every enabled
+   *     event trigger for that DDL counts. If false, the user may deploy another kind of relay than
+   *     {@code install} expects, and functions that were generated in advance would be the wrong
+   *     ones. To avoid that risk where possible, the method then counts only a trigger that can
+   *     raise an error, and ignores a trigger that merely audits DDL.
    */
   private static boolean mayRefuseDdl(PostgresDatabase database, boolean knowsRelay)
       throws SQLException {

@@ -119,11 +119,15 @@ public final class LeftoverSlot {
   }
 
   /**
-   * Whether an entry for the slot in {@code outbox_slots} must be ignored, because it can only be a side effect of the migrations.
- *
- * <p>Suppose that the schema was dropped, the slot remained, and the migrations then ran again. Migration V5 cannot tell this new installation from an upgrade, so it records any existing slot that has the default name. The slot then has an entry, although it is a leftover.
- *
- * <p>This method assumes such a side effect if {@code home} is the schema that this command works on, and none of the outboxes in that schema uses the slot.
+   * Whether an entry for the slot in {@code outbox_slots} must be ignored, because it can only be a
+   * side effect of the migrations.
+   *
+   * <p>Suppose that the schema was dropped, the slot remained, and the migrations then ran again.
+   * Migration V5 cannot tell this new installation from an upgrade, so it records any existing slot
+   * that has the default name. The slot then has an entry, although it is a leftover.
+   *
+   * <p>This method assumes such a side effect if {@code home} is the schema that this command works
+   * on, and none of the outboxes in that schema uses the slot.
    */
   private static boolean isMigratedAgain(PostgresDatabase database, String home, String slot)
       throws SQLException {

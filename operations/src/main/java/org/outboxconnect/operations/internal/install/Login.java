@@ -23,9 +23,13 @@ import org.postgresql.util.PasswordUtil;
 /**
  * Plans the connector's login role and its password.
  *
- * <p>Roles belong to the whole server, so an existing role may serve another database. {@code outboxctl install} therefore changes a role's password only if it has created that role for this database. The command recognizes its own roles by the comment that it sets on them.
+ * <p>Roles belong to the whole server, so an existing role may serve another database. {@code
+ * outboxctl install} therefore changes a role's password only if it has created that role for this
+ * database. The command recognizes its own roles by the comment that it sets on them.
  *
- * <p>The command replaces the password of such a role with a generated one only if two conditions hold. The current password was not given by the user, and no connector or database session uses the role.
+ * <p>The command replaces the password of such a role with a generated one only if two conditions
+ * hold. The current password was not given by the user, and no connector or database session uses
+ * the role.
  */
 final class Login {
 
@@ -108,7 +112,9 @@ final class Login {
   }
 
   /**
-   * Chooses the name of the login role. This method avoids the default name if a role with that name was created for the connector of another database. If both connectors shared the role, the other connector would get access to this database's outbox.
+   * Chooses the name of the login role. This method avoids the default name if a role with that
+   * name was created for the connector of another database. If both connectors shared the role, the
+   * other connector would get access to this database's outbox.
    */
   private String chooseRole(@Nullable String current) throws SQLException {
     String name = options.databaseSettings().getOrDefault("database.user", current);

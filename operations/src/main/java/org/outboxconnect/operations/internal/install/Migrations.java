@@ -54,9 +54,13 @@ record Migrations(SchemaScripts part, String schema, int installed) {
       """;
 
   /**
-   * Finds the user's objects that wrongly belong to an outbox owner role, which is the role {@code outbox_owner} or a role whose name begins with {@code outbox_owner_}. The query examines only the objects with the given signatures. {@link #warnOfSeized} passes the signatures of the user's objects that have the same name as one of our objects.
- *
- * <p>An outbox table can be among those objects, because the user chooses its name. An outbox table is meant to belong to the owner role, so the query leaves outbox tables out.
+   * Finds the user's objects that wrongly belong to an outbox owner role, which is the role {@code
+   * outbox_owner} or a role whose name begins with {@code outbox_owner_}. The query examines only
+   * the objects with the given signatures. {@link #warnOfSeized} passes the signatures of the
+   * user's objects that have the same name as one of our objects.
+   *
+   * <p>An outbox table can be among those objects, because the user chooses its name. An outbox
+   * table is meant to belong to the owner role, so the query leaves outbox tables out.
    */
   private static final String SEIZED =
       """
@@ -230,7 +234,10 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   /**
    * Tells the user where a new installation goes. If the database already has an installation, this
    * method warns that a second one will be created. If the first installation goes into the user's
-   * schema by default, the method notes how many objects it adds there. <p>The warning about a second installation is printed directly instead of being added to the plan, because {@code --print-sql} does not show the plan's warnings.
+   * schema by default, the method notes how many objects it adds there.
+   *
+   * <p>The warning about a second installation is printed directly instead of being added to the
+   * plan, because {@code --print-sql} does not show the plan's warnings.
    */
   private void describePlace(Plan plan) throws SQLException {
     List<String> others = homes(plan.context().database(), part);
@@ -324,9 +331,14 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   }
 
   /**
-   * Plans to record a possible gap for each outbox whose slot or publication does not work. This applies to an upgrade from a version that does not have the table {@code outbox_registry} yet. The gap is recorded in the transaction of the migration that creates that table.
- *
- * <p>Suppose that an outbox has lost its slot before the upgrade. Without the recorded gap, nothing in the new registry would show that the outbox ever had a slot. A later run of {@code install} would then treat the outbox as new and create a slot, instead of requiring {@code outboxctl recover}.
+   * Plans to record a possible gap for each outbox whose slot or publication does not work. This
+   * applies to an upgrade from a version that does not have the table {@code outbox_registry} yet.
+   * The gap is recorded in the transaction of the migration that creates that table.
+   *
+   * <p>Suppose that an outbox has lost its slot before the upgrade. Without the recorded gap,
+   * nothing in the new registry would show that the outbox ever had a slot. A later run of {@code
+   * install} would then treat the outbox as new and create a slot, instead of requiring {@code
+   * outboxctl recover}.
    */
   private void planGaps(Plan plan, Map<Integer, String> followUps) throws SQLException {
     PostgresDatabase database = plan.context().database();

@@ -96,7 +96,12 @@ final class OutboxSetup {
         "SET outbox.role_suffix = '%s';".formatted(roles.suffix().replaceFirst("_", "")));
     tables.forEach(table -> statements.addAll(Sql.files(table, ROLES)));
     if (existing.isEmpty() && !sharesRoles) {
-      // The installation gets new roles with a suffix, such as outbox_writer_shop. The server-wide roles without a suffix, such as outbox_writer, are called the shared roles. Grant the new roles to the shared roles, so that members of the shared roles can use this installation. (If the shared roles already serve another installation, only outbox_monitor gets a grant.) Make the grants in the transaction that creates the new roles. If the grants were a separate step,
+      // The installation gets new roles with a suffix, such as outbox_writer_shop. The server-wide
+      // roles without a suffix, such as outbox_writer, are called the shared roles. Grant the new
+      // roles to the shared roles, so that members of the shared roles can use this installation.
+      // (If the shared roles already serve another installation, only outbox_monitor gets a grant.)
+      // Make the grants in the transaction that creates the new roles. If the grants were a
+      // separate step,
       // the command could be interrupted before that step. A second run would then find the roles,
       // and would not know that the grants are missing.
       int block = Sql.files(home, ROLES).size();
@@ -105,7 +110,9 @@ final class OutboxSetup {
     }
     if (isSchemaTheInstallers()) {
       // Give the schema to the role that owns the outbox's tables, so that a dump can be restored
-      // without a superuser. Only a superuser can make a role the owner of a table if that role lacks CREATE on the schema. A restore sets the owners of the tables before it grants any privileges. At that point, the role has CREATE only if it owns the schema.
+      // without a superuser. Only a superuser can make a role the owner of a table if that role
+      // lacks CREATE on the schema. A restore sets the owners of the tables before it grants any
+      // privileges. At that point, the role has CREATE only if it owns the schema.
       statements.add(
           "ALTER SCHEMA %s OWNER TO %s;"
               .formatted(Sql.identifier(migrations.schema()), roles.name("owner")));
@@ -194,7 +201,9 @@ final class OutboxSetup {
 
   /**
    * Plans to let the outbox accept the given explicit topics. An explicit topic is a topic that a
-   * writer names directly, instead of letting the aggregate type select the topic. A relay stores its own list of accepted topics in the database when it starts. If a relay has already done so, the relay's list applies instead of the given topics.
+   * writer names directly, instead of letting the aggregate type select the topic. A relay stores
+   * its own list of accepted topics in the database when it starts. If a relay has already done so,
+   * the relay's list applies instead of the given topics.
    */
   void planTopics(ExplicitTopics topics) {
     String table = target.planned().table();
@@ -272,8 +281,9 @@ final class OutboxSetup {
 
   /**
    * Plans to record a possible gap for an outbox that needs recovery, if the installed schema is
-   * older than migration V5. Such a schema does not record that the outbox had a slot, so the gap serves as that evidence. Without the gap, a second run of {@code install} would mistake the outbox for a new one, and
-   * create a new slot.
+   * older than migration V5. Such a schema does not record that the outbox had a slot, so the gap
+   * serves as that evidence. Without the gap, a second run of {@code install} would mistake the
+   * outbox for a new one, and create a new slot.
    */
   void planGapNote() {
     if (migrations.installed() < 5) {
@@ -321,10 +331,12 @@ final class OutboxSetup {
 
   /**
    * Plans to register {@code OutboxCdcSource} as the outbox's relay, as the connector would at its
-   * first start. Registering regenerates the write functions. If the connector ran that DDL, a PostgreSQL event trigger might refuse it. So {@code install} runs the DDL in advance, and the connector does not have to redefine any write function when it starts.
- *
- * <p>Plan this step after the slot is created, because a
-   * registered CDC relay without a slot looks as if its slot was lost.
+   * first start. Registering regenerates the write functions. If the connector ran that DDL, a
+   * PostgreSQL event trigger might refuse it. So {@code install} runs the DDL in advance, and the
+   * connector does not have to redefine any write function when it starts.
+   *
+   * <p>Plan this step after the slot is created, because a registered CDC relay without a slot
+   * looks as if its slot was lost.
    */
   void planCdcSource(boolean readsMessages) {
     String table = target.planned().table();

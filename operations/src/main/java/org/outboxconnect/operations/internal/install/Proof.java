@@ -37,7 +37,11 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
 /**
  * Plans the last step of {@code outboxctl install}, which verifies that the relay works. The step
- * writes a test event and waits until that event reaches Kafka. <p>The step writes no test event if the user does not want one, or if the event could block the connector or reach a business topic. The step then only waits until the connector runs and, with CDC, has read its slot.
+ * writes a test event and waits until that event reaches Kafka.
+ *
+ * <p>The step writes no test event if the user does not want one, or if the event could block the
+ * connector or reach a business topic. The step then only waits until the connector runs and, with
+ * CDC, has read its slot.
  */
 final class Proof {
 

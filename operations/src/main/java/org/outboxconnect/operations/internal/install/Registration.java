@@ -72,7 +72,9 @@ public final class Registration {
     if (lost.isEmpty()) {
       return;
     }
-    // Register all outboxes in one transaction. With separate transactions, an interruption could leave the registry partly filled. A later run would not add the remaining outboxes, because this method repairs only an empty registry.
+    // Register all outboxes in one transaction. With separate transactions, an interruption could
+    // leave the registry partly filled. A later run would not add the remaining outboxes, because
+    // this method repairs only an empty registry.
     StringBuilder sql = new StringBuilder();
     for (Outbox outbox : lost) {
       sql.append(outbox.registration()).append('\n');
@@ -111,7 +113,10 @@ public final class Registration {
   }
 
   /**
-   * Plans to give the outboxes of a copied database a new slot name. After the copying, the registry still names the slot of the original database, and other tables still hold that slot's state, such as its heartbeats. The planned step registers the new name, and deletes that state from the copied database.
+   * Plans to give the outboxes of a copied database a new slot name. After the copying, the
+   * registry still names the slot of the original database, and other tables still hold that slot's
+   * state, such as its heartbeats. The planned step registers the new name, and deletes that state
+   * from the copied database.
    */
   static void planDetach(Plan plan, Outbox selected, ConnectorOptions options) throws SQLException {
     PostgresDatabase database = plan.context().database();

@@ -90,9 +90,13 @@ final class Removal {
       """;
 
   /**
-   * Lists the roles that meet a condition, but only if all of them can be dropped. A role cannot be dropped if it has objects or privileges in any database, if the current role may not administer it, or while it is an alias.
- *
- * <p>An alias is a shared role, such as {@code outbox_writer}, that is a member of an installation's own role, such as {@code outbox_writer_shop}. The shared role ceases to be an alias when the installation's role is dropped.
+   * Lists the roles that meet a condition, but only if all of them can be dropped. A role cannot be
+   * dropped if it has objects or privileges in any database, if the current role may not administer
+   * it, or while it is an alias.
+   *
+   * <p>An alias is a shared role, such as {@code outbox_writer}, that is a member of an
+   * installation's own role, such as {@code outbox_writer_shop}. The shared role ceases to be an
+   * alias when the installation's role is dropped.
    */
   private static final String UNUSED_ROLES =
       "SELECT string_agg(quote_ident(rolname), ', ') FROM pg_roles WHERE %%s HAVING NOT bool_or(%s OR %s OR NOT %s)"
@@ -101,7 +105,11 @@ final class Removal {
   /**
    * Extends the list of objects to drop with those that a later release has installed. This release
    * does not know their names, so it takes them from the schema's inventory, which is a function
-   * such as {@code outbox_installed_objects()}. <p>If the schema was renamed, its inventory still refers to the former name, and could list the objects of another schema that has taken that name. The query therefore ignores objects outside the current schema.
+   * such as {@code outbox_installed_objects()}.
+   *
+   * <p>If the schema was renamed, its inventory still refers to the former name, and could list the
+   * objects of another schema that has taken that name. The query therefore ignores objects outside
+   * the current schema.
    */
   private static final String OF_LATER_RELEASES =
       """
@@ -250,7 +258,10 @@ final class Removal {
     takeSchemaFrom(roles);
     database.executeScript(
         OUTBOX.formatted(OUTBOX_RELATIONS.formatted(inventory()), inventory(), arrayOf(roles)));
-    // Drop the installation's group roles, but only those that have a COMMENT. This skips the aliases (see UNUSED_ROLES), which are the only roles that we create without a comment. Once the installation's roles are gone, the shared roles are not aliases any more. They are dropped below, if no other installation of the outbox remains in the database.
+    // Drop the installation's group roles, but only those that have a COMMENT. This skips the
+    // aliases (see UNUSED_ROLES), which are the only roles that we create without a comment. Once
+    // the installation's roles are gone, the shared roles are not aliases any more. They are
+    // dropped below, if no other installation of the outbox remains in the database.
     dropRoles(groupsAmong(roles) + " AND shobj_description(oid, 'pg_authid') IS NOT NULL");
     if (Migrations.homes(database, SchemaScripts.OUTBOX).isEmpty()) {
       String comment = Sql.literal(Login.COMMENT.formatted(database.url().database()));

@@ -40,7 +40,10 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
       return new Target(current, relay, current, inUse);
     } else if (usesSlot) {
       if (Outbox.isUsablePublication(current.publication())) {
-        // Refuse options that would change the outbox's slot, publication or number of shards. This check is skipped if no connector can use the current publication's name, for example because the name has uppercase letters. For such a name, install stops at a later step, and tells the user to replace the publication with outboxctl recover.
+        // Refuse options that would change the outbox's slot, publication or number of shards. This
+        // check is skipped if no connector can use the current publication's name, for example
+        // because the name has uppercase letters. For such a name, install stops at a later step,
+        // and tells the user to replace the publication with outboxctl recover.
         requireSameNames(options, current);
       }
       return new Target(current, relay, current, true);
@@ -88,7 +91,11 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
     } else if (existing != null) {
       return existing;
     }
-    // The registry names no relay for this outbox, and the default is CDC. However, the polling relay of earlier releases does not register, so such a relay may be reading the table. If install created a slot, the write functions would start to delete each row right after its insert, and the polling relay would never see those events. So if the table seems to be in use, the user has to choose the relay with --relay.
+    // The registry names no relay for this outbox, and the default is CDC. However, the polling
+    // relay of earlier releases does not register, so such a relay may be reading the table. If
+    // install created a slot, the write functions would start to delete each row right after its
+    // insert, and the polling relay would never see those events. So if the table seems to be in
+    // use, the user has to choose the relay with --relay.
     if (options.relay != Relay.POLLING
         && database.holds("SELECT to_regclass(?) IS NOT NULL", current.table())) {
       boolean hasRows = database.holds("SELECT EXISTS (SELECT FROM " + current.table() + ")");

@@ -9,13 +9,23 @@ import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Sql;
 
-/** Counts the events of an installation that have not reached Kafka. Such an event is in a slot, in {@code outbox_held} or in an outbox table.
+/**
+ * Counts the events of an installation that have not reached Kafka. Such an event is in a slot, in
+ * {@code outbox_held} or in an outbox table.
  *
- * <p>A {@code RETAINED} row needs special care, because its column {@code published_at} stays null until housekeeping sets it, even if the event has reached Kafka. If the row was written after the slot was created, the slot has <em>seen</em> it, which means that its insert is in the WAL that the slot decodes. The event of a seen row is either delivered or still in the slot, so this class counts it by reading the slot, and does not count the row. A fallback row is the exception. The slot does not deliver a fallback row, so that row is counted even if the slot has seen it. */
+ * <p>A {@code RETAINED} row needs special care, because its column {@code published_at} stays null
+ * until housekeeping sets it, even if the event has reached Kafka. If the row was written after the
+ * slot was created, the slot has <em>seen</em> it, which means that its insert is in the WAL that
+ * the slot decodes. The event of a seen row is either delivered or still in the slot, so this class
+ * counts it by reading the slot, and does not count the row. A fallback row is the exception. The
+ * slot does not deliver a fallback row, so that row is counted even if the slot has seen it.
+ */
 final class Undelivered {
 
   /**
-   * Builds an SQL condition on the outbox's {@code position} column. The condition matches the rows that the slot has seen. {@link #ROWS} leaves the matching rows out of its count, unless they are fallback rows.
+   * Builds an SQL condition on the outbox's {@code position} column. The condition matches the rows
+   * that the slot has seen. {@link #ROWS} leaves the matching rows out of its count, unless they
+   * are fallback rows.
    */
   private static final String SEEN =
       """
@@ -69,7 +79,9 @@ final class Undelivered {
   }
 
   /**
-   * Counts the held events and the unpublished rows. It leaves out the rows that a slot has seen, unless they are fallback rows. To recognize the seen rows, it uses the {@link #SEEN} condition from the last call of {@link #count}.
+   * Counts the held events and the unpublished rows. It leaves out the rows that a slot has seen,
+   * unless they are fallback rows. To recognize the seen rows, it uses the {@link #SEEN} condition
+   * from the last call of {@link #count}.
    */
   long rows() throws SQLException {
     // outboxctl spill moves heartbeat rows into outbox_held along with the events. Heartbeats are

@@ -269,7 +269,11 @@ public final class UninstallCommand extends Subcommand {
   }
 
   /**
-   * Plans to drop the slots. A slot can still contain events that were written after the connectors were stopped. Without {@code --discard-undelivered}, the step therefore copies such events into the outbox table before it drops the slot. If the outbox table then contains undelivered events, the step fails the command. No table has been dropped at that point, so the events are not lost.
+   * Plans to drop the slots. A slot can still contain events that were written after the connectors
+   * were stopped. Without {@code --discard-undelivered}, the step therefore copies such events into
+   * the outbox table before it drops the slot. If the outbox table then contains undelivered
+   * events, the step fails the command. No table has been dropped at that point, so the events are
+   * not lost.
    */
   private void planSlots(
       Plan plan, Context context, List<Outbox> withSlots, Undelivered undelivered) {

@@ -78,7 +78,10 @@ final class Diagnosis {
   final boolean hasChangedPublication;
 
   /**
-   * The number of unpublished rows that will not reach Kafka unless the recovery resends them. The number includes the missed rows, whose inserts the slot may never have seen. If the relay may be Debezium's {@code PostgresConnector}, the number also includes the fallback rows, because that connector does not publish them.
+   * The number of unpublished rows that will not reach Kafka unless the recovery resends them. The
+   * number includes the missed rows, whose inserts the slot may never have seen. If the relay may
+   * be Debezium's {@code PostgresConnector}, the number also includes the fallback rows, because
+   * that connector does not publish them.
    */
   final long strandedRows;
 
@@ -131,9 +134,13 @@ final class Diagnosis {
   }
 
   /**
-   * Counts the unpublished rows that may have to be resent after a repair. Normally, the table {@code outbox_marks} shows which rows the slot has seen. After a repair of the slot or the publication, that information can be wrong, so any unpublished row may have been missed.
- *
- * <p>The count omits the rows that the relay reads from a table instead of the slot. These are the events in {@code outbox_held} and the fallback rows. However, fallback rows are counted if the relay may be Debezium's {@code PostgresConnector}, which does not publish them.
+   * Counts the unpublished rows that may have to be resent after a repair. Normally, the table
+   * {@code outbox_marks} shows which rows the slot has seen. After a repair of the slot or the
+   * publication, that information can be wrong, so any unpublished row may have been missed.
+   *
+   * <p>The count omits the rows that the relay reads from a table instead of the slot. These are
+   * the events in {@code outbox_held} and the fallback rows. However, fallback rows are counted if
+   * the relay may be Debezium's {@code PostgresConnector}, which does not publish them.
    */
   long unpublishedRows() throws SQLException {
     return database.number(
@@ -178,7 +185,11 @@ final class Diagnosis {
    * Adds a reason to {@link #gaps} if the server was promoted, restored or upgraded, or if the
    * publication was dropped.
    *
-   * <p>A publication that was changed but still exists can also cause a gap, but this method does not add it. For each entry of {@link #gaps}, the recovery assumes that events can be missing only after the last heartbeat that Kafka has acknowledged. A changed publication can keep delivering heartbeats while it omits events, so events from before that heartbeat can be missing too. {@link #hasChangedPublication} reports such a publication instead.
+   * <p>A publication that was changed but still exists can also cause a gap, but this method does
+   * not add it. For each entry of {@link #gaps}, the recovery assumes that events can be missing
+   * only after the last heartbeat that Kafka has acknowledged. A changed publication can keep
+   * delivering heartbeats while it omits events, so events from before that heartbeat can be
+   * missing too. {@link #hasChangedPublication} reports such a publication instead.
    */
   private void checkHistory() throws SQLException {
     for (String slot : database.query(SERVER_CHANGED, row -> row.getString(1), outbox.table())) {
@@ -237,7 +248,10 @@ final class Diagnosis {
     if (offset.isBeyondWal) {
       noteOffset(connector, "its offset %s is beyond the end of the WAL".formatted(offset.lsn));
     } else if (offset.isBehindSlot && faults.isEmpty() && traces.contains("no longer available")) {
-      // A healthy connector's stored offset can be behind the slot too. While the connector drops records instead of sending them, the slot advances but the stored offset does not. An offset that is behind the slot therefore counts as wrong only if the connector has also failed with the error "no longer available".
+      // A healthy connector's stored offset can be behind the slot too. While the connector drops
+      // records instead of sending them, the slot advances but the stored offset does not. An
+      // offset that is behind the slot therefore counts as wrong only if the connector has also
+      // failed with the error "no longer available".
       noteOffset(connector, "its slot has moved past its offset " + offset.lsn);
     }
   }

@@ -41,7 +41,10 @@ final class Procedure {
       """;
 
   /**
-   * Records a change of the publication as a possible gap. The connector detects such changes by comparing the publication with its last known state, which is stored in the column {@code publication_entry}. The statement also clears that column, so that the connector does not report the same change again after the repair.
+   * Records a change of the publication as a possible gap. The connector detects such changes by
+   * comparing the publication with its last known state, which is stored in the column {@code
+   * publication_entry}. The statement also clears that column, so that the connector does not
+   * report the same change again after the repair.
    */
   private static final String RECORD_CHANGE =
       """
@@ -137,7 +140,11 @@ final class Procedure {
   }
 
   /**
-   * Records a possible gap for a slot. If the slot is missing or invalidated, the events that have safety copies can be restored. This method then calls {@code outbox_record_gap}, which leaves the period with safety copies out of the gap. That function exists from schema version V21 on. If the schema is older, or if the slot is neither missing nor invalidated, {@code outbox_note_gap} records the whole gap.
+   * Records a possible gap for a slot. If the slot is missing or invalidated, the events that have
+   * safety copies can be restored. This method then calls {@code outbox_record_gap}, which leaves
+   * the period with safety copies out of the gap. That function exists from schema version V21 on.
+   * If the schema is older, or if the slot is neither missing nor invalidated, {@code
+   * outbox_note_gap} records the whole gap.
    */
   private void recordGap(String slot, String reason) throws SQLException {
     boolean mayHaveCopies = database.holds(IS_LOST_WITH_COPIES, slot);
@@ -163,7 +170,10 @@ final class Procedure {
   }
 
   /**
-   * Selects the connectors whose offsets are deleted, and those that are resumed. If Debezium's {@code PostgresConnector} is stopped or paused, its offsets are deleted even if the diagnosis has found nothing wrong with them. The reason is that a database restore can make those offsets wrong in a way that cannot be detected.
+   * Selects the connectors whose offsets are deleted, and those that are resumed. If Debezium's
+   * {@code PostgresConnector} is stopped or paused, its offsets are deleted even if the diagnosis
+   * has found nothing wrong with them. The reason is that a database restore can make those offsets
+   * wrong in a way that cannot be detected.
    */
   private void selectConnectors(Diagnosis diagnosis) {
     for (Connector connector : diagnosis.readers.confirmed()) {
@@ -187,7 +197,12 @@ final class Procedure {
   }
 
   /**
-   * Plans to repair the existing publications and slots, and then to create the missing ones. <p>All outboxes are repaired before anything is created, because the way in which an undecodable slot is repaired depends on whether its publication is missing. Suppose that the outboxes A and B share a missing publication. If that publication were created right after the repair of A, the repair of B could not see that it had been missing.
+   * Plans to repair the existing publications and slots, and then to create the missing ones.
+   *
+   * <p>All outboxes are repaired before anything is created, because the way in which an
+   * undecodable slot is repaired depends on whether its publication is missing. Suppose that the
+   * outboxes A and B share a missing publication. If that publication were created right after the
+   * repair of A, the repair of B could not see that it had been missing.
    */
   private void planRepairs(List<Diagnosis> diagnoses) throws SQLException {
     Set<String> checked = new HashSet<>();

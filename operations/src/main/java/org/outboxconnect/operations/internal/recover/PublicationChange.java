@@ -20,9 +20,11 @@ import org.outboxconnect.schema.internal.OutboxProblem;
 /**
  * Replaces a publication whose name no connector can use, such as a name with capitals.
  *
- * <p>PostgreSQL decodes each change with the publication names that applied when the change was written. After a simple rename, a connector would ask for the new name, which did not exist when the events in the slot were written. Those events would be lost. This class therefore
- * first copies the slot's undelivered events into the outbox table and drops the slot. It then
- * creates a publication with the new name.
+ * <p>PostgreSQL decodes each change with the publication names that applied when the change was
+ * written. After a simple rename, a connector would ask for the new name, which did not exist when
+ * the events in the slot were written. Those events would be lost. This class therefore first
+ * copies the slot's undelivered events into the outbox table and drops the slot. It then creates a
+ * publication with the new name.
  */
 final class PublicationChange {
 
@@ -75,7 +77,10 @@ final class PublicationChange {
   }
 
   /**
-   * Rejects the option {@code --publication} of {@code outboxctl recover} when all publication names are usable, and there is therefore nothing to replace. As an exception, the option is accepted if an outbox already uses the publication that the option names. That lets the user repeat a command that was interrupted after it had replaced the publication.
+   * Rejects the option {@code --publication} of {@code outboxctl recover} when all publication
+   * names are usable, and there is therefore nothing to replace. As an exception, the option is
+   * accepted if an outbox already uses the publication that the option names. That lets the user
+   * repeat a command that was interrupted after it had replaced the publication.
    */
   private void requireUnchanged(List<Diagnosis> diagnoses) {
     if (newName != null

@@ -319,7 +319,9 @@ public final class RecoverCommand extends Subcommand {
 
   /**
    * Fails unless every connector that is known to read these outboxes is running. If a repair has
-   * been applied, this method first waits for the connectors to run. It waits even for a connector that has failed, because {@code OutboxCdcSource} restarts a failed task by itself once its checks of the database pass.
+   * been applied, this method first waits for the connectors to run. It waits even for a connector
+   * that has failed, because {@code OutboxCdcSource} restarts a failed task by itself once its
+   * checks of the database pass.
    */
   private static void requireRunning(Control control, List<Diagnosis> diagnoses, boolean applied)
       throws Exception {

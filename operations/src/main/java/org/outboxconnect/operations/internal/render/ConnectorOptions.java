@@ -224,7 +224,9 @@ public final class ConnectorOptions {
   }
 
   /**
-   * Chooses the slot name, the publication name and the number of shards for an outbox that has no slot yet. Returns a copy of {@code defaults} in which each of these values is replaced if the options give it.
+   * Chooses the slot name, the publication name and the number of shards for an outbox that has no
+   * slot yet. Returns a copy of {@code defaults} in which each of these values is replaced if the
+   * options give it.
    */
   public Outbox names(Outbox defaults) {
     boolean named = name != null && relay != Relay.POLLING;
@@ -234,7 +236,10 @@ public final class ConnectorOptions {
         requireNonNullElse(shards, defaults.shards()));
   }
 
-  /** Returns the connector settings for the host, the port and the database name with which this command has connected to the given database. */
+  /**
+   * Returns the connector settings for the host, the port and the database name with which this
+   * command has connected to the given database.
+   */
   public static Map<String, String> addressOf(PostgresDatabase database) throws SQLException {
     Map<String, String> address = new LinkedHashMap<>();
     address.put("database.hostname", database.address().host());
@@ -267,7 +272,10 @@ public final class ConnectorOptions {
 
   /** Applies {@code --set} and {@code --explicit-topics}. */
   public void applySettings(Map<String, String> config) {
-    // An empty value in --set removes the setting, with one exception. The setting explicit.topics lists the topics that writers may name for an event. A connector clears that list only if the setting is empty, and not if it is missing. So if the configuration already has explicit.topics, the key stays and gets the empty value.
+    // An empty value in --set removes the setting, with one exception. The setting explicit.topics
+    // lists the topics that writers may name for an event. A connector clears that list only if the
+    // setting is empty, and not if it is missing. So if the configuration already has
+    // explicit.topics, the key stays and gets the empty value.
     settings.forEach(
         (key, value) ->
             config.compute(

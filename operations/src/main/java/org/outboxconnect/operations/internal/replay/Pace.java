@@ -27,7 +27,10 @@ record Pace(int rate) {
         run = replays.advance(run, batch);
         progress.advance(run.sent() - before);
         if (rate > 0) {
-          // Sleep to keep to the rate, but count at most one batch of events. When an interrupted replay is resumed, the first step can raise run.sent() by more than one batch, because the step also counts events that were sent before the interruption. Those events must not lengthen the sleep.
+          // Sleep to keep to the rate, but count at most one batch of events. When an interrupted
+          // replay is resumed, the first step can raise run.sent() by more than one batch, because
+          // the step also counts events that were sent before the interruption. Those events must
+          // not lengthen the sleep.
           TimeUnit.NANOSECONDS.sleep(
               TimeUnit.SECONDS.toNanos(Math.min(batch, run.sent() - before)) / rate
                   - (System.nanoTime() - start));

@@ -27,7 +27,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The command {@code replay}, which publishes selected events again. It can send only events that are still stored in the outbox, such as {@code RETAINED} rows. */
+/**
+ * The command {@code replay}, which publishes selected events again. It can send only events that
+ * are still stored in the outbox, such as {@code RETAINED} rows.
+ */
 @Command(
     name = "replay",
     description = {
@@ -101,7 +104,9 @@ public final class ReplayCommand extends Subcommand {
 
   /**
    * Runs the replay on PostgreSQL, where the relay can be a CDC connector. That connector's
-   * settings decide the topic names, and whether binary payloads can be published. This method therefore uses the connector's topic names in the plan that the command shows before it acts. It also refuses the replay if it includes binary events that the relay cannot publish.
+   * settings decide the topic names, and whether binary payloads can be published. This method
+   * therefore uses the connector's topic names in the plan that the command shows before it acts.
+   * It also refuses the replay if it includes binary events that the relay cannot publish.
    */
   @Override
   protected ExitCode runOnPostgres(Context context) throws Exception {

@@ -78,10 +78,10 @@ final class Selection {
   }
 
   /**
-   * Returns the label that identifies a replay, which is the job that publishes the selected events again. The label contains the options as they were typed,
-   * so a relative time in {@code --since} or {@code --until} is not converted to a timestamp. If
-   * the user repeats the command later, the label is therefore the same, and the command finds the
-   * replay that it started earlier.
+   * Returns the label that identifies a replay, which is the job that publishes the selected events
+   * again. The label contains the options as they were typed, so a relative time in {@code --since}
+   * or {@code --until} is not converted to a timestamp. If the user repeats the command later, the
+   * label is therefore the same, and the command finds the replay that it started earlier.
    */
   String label() {
     List<String> parts = new ArrayList<>();

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * A login role that a backup might use to run {@code pg_dump}. In this class, "our tables" are the tables that Outbox Connect has created, and "the user's tables" are all others. A role counts as a possible backup role if it can read all of the user's tables. Such a role also needs to read our tables, because a single unreadable table makes the whole dump fail.
+ * A login role that a backup might use to run {@code pg_dump}. In this class, "our tables" are the
+ * tables that Outbox Connect has created, and "the user's tables" are all others. A role counts as
+ * a possible backup role if it can read all of the user's tables. Such a role also needs to read
+ * our tables, because a single unreadable table makes the whole dump fail.
  *
  * @param name the role's name, quoted for SQL
  * @param unreadable those of our tables and sequences that the role cannot read

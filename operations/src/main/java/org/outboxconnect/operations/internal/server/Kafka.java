@@ -106,7 +106,8 @@ public final class Kafka implements AutoCloseable {
     } catch (KafkaException failure) {
       String reason = String.valueOf(Causes.root(failure).getMessage());
       String hint = "check --bootstrap-server and --command-config";
-      // Replace the message of a JAAS error with a fixed text. The JAAS parser quotes the invalid token in its message, and that token may be the password.
+      // Replace the message of a JAAS error with a fixed text. The JAAS parser quotes the invalid
+      // token in its message, and that token may be the password.
       reason = reason.contains("JAAS") ? "sasl.jaas.config is missing or invalid" : reason;
       throw reason.startsWith("No resolvable")
           ? CommandException.unreachable("Cannot resolve any Kafka broker", hint)

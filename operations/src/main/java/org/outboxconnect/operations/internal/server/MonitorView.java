@@ -51,7 +51,8 @@ public final class MonitorView {
 
   /**
    * Polls the database once, like {@link #of(Context)}. The given connectors are needed for the
-   * one-table setup, which has no registry. In that setup, the connector's settings show from which slot the outbox's events are read.
+   * one-table setup, which has no registry. In that setup, the connector's settings show from which
+   * slot the outbox's events are read.
    */
   public static MonitorView of(Context context, List<Connector> connectors) {
     Map<String, Capture> captures = new HashMap<>();

@@ -26,7 +26,8 @@ import org.outboxconnect.schema.internal.RelayInstance;
  * @param slot the slot's name without the shard suffix. The suffix is, for example, {@code _2_0}
  *     for shard 0 of 2. The name in {@code publication} also omits that suffix.
  * @param publishedShards how many of the shards' publications contain the table
- * @param hadSlot whether writers have relied on a slot to deliver their events. If that is true and the slot is missing, events may have been lost
+ * @param hadSlot whether writers have relied on a slot to deliver their events. If that is true and
+ *     the slot is missing, events may have been lost
  * @param messages whether writers may emit logical decoding messages
  */
 public record Outbox(
@@ -189,7 +190,8 @@ public record Outbox(
   }
 
   /**
-   * Whether the outbox has a relay or a slot. An outbox can have neither, because the schema migrations always create the default table {@code outbox}, even if the services write only to
+   * Whether the outbox has a relay or a slot. An outbox can have neither, because the schema
+   * migrations always create the default table {@code outbox}, even if the services write only to
    * other outboxes.
    */
   public boolean isInUse() {

@@ -7,7 +7,9 @@ import java.util.List;
 /**
  * The {@code SELECT} privilege on the tables of Outbox Connect that {@code outboxctl install}
  * grants to the database's owner. The owner needs the privilege to run {@code pg_dump}. The
- * privilege exposes the payloads of all outboxes, including the payloads of other services. So {@code outboxctl install} revokes the privilege if it finds that a role other than the owner can write events.
+ * privilege exposes the payloads of all outboxes, including the payloads of other services. So
+ * {@code outboxctl install} revokes the privilege if it finds that a role other than the owner can
+ * write events.
  */
 public final class OwnersGrant {
 

@@ -116,8 +116,9 @@ public final class PostgresDatabase extends PostgresClient {
   }
 
   /**
-   * Whether this object's own connection, on which its queries run, goes directly to PostgreSQL without a connection pooler in between. A pooler gives the driver a process ID that differs from the
-   * result of {@code pg_backend_pid()}.
+   * Whether this object's own connection, on which its queries run, goes directly to PostgreSQL
+   * without a connection pooler in between. A pooler gives the driver a process ID that differs
+   * from the result of {@code pg_backend_pid()}.
    */
   public boolean isUnpooled() throws SQLException {
     return holds(
@@ -125,9 +126,9 @@ public final class PostgresDatabase extends PostgresClient {
   }
 
   /**
-   * Sets {@code lock_timeout} on this object's own connection. Behind a
-   * connection pooler, this method does nothing, because the setting would stay on a server
-   * connection that other clients use later.
+   * Sets {@code lock_timeout} on this object's own connection. Behind a connection pooler, this
+   * method does nothing, because the setting would stay on a server connection that other clients
+   * use later.
    */
   public void limitLockWaits(Duration limit) throws SQLException {
     if (isUnpooled()) {

@@ -70,10 +70,13 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
 
   /**
    * Whether the outbox is the default table in the schema {@code outbox_connect}, and the database
-   * has no other installation. Suppose that a polling connector is configured with the unqualified table name {@code outbox}. If the connector finds no outbox on its search path, it looks in {@code outbox_connect}. So if there is no other installation, the connector must be reading this outbox.
+   * has no other installation. Suppose that a polling connector is configured with the unqualified
+   * table name {@code outbox}. If the connector finds no outbox on its search path, it looks in
+   * {@code outbox_connect}. So if there is no other installation, the connector must be reading
+   * this outbox.
    *
-   * <p>The query counts the tables named {@code outbox_marks}, because each installation has
-   * one such table.
+   * <p>The query counts the tables named {@code outbox_marks}, because each installation has one
+   * such table.
    */
   private static boolean isOnlyOneInOwnSchema(PostgresDatabase database, Outbox outbox) {
     try {

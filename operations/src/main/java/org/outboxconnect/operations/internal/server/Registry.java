@@ -52,7 +52,9 @@ public final class Registry {
   /**
    * Reconstructs the outboxes from the source of their generated write functions, if the registry
    * is empty. The source contains the names of each shard's slot and publication, because the
-   * functions check them. Some write functions have no such check, because they leave every row in the table, as they do for a polling relay. For an outbox with such functions, the query returns the default slot and publication names.
+   * functions check them. Some write functions have no such check, because they leave every row in
+   * the table, as they do for a polling relay. For an outbox with such functions, the query returns
+   * the default slot and publication names.
    */
   private static final String GENERATED =
       """
@@ -70,7 +72,10 @@ public final class Registry {
   private Registry() {}
 
   /**
-   * Returns the registered outboxes. The query derives {@link Outbox#hadSlot} from several signs, one of which is a row for the outbox in the housekeeping table {@code outbox_marks}. If the current role cannot read that table, the query ignores this sign. {@code hadSlot} can then be false although the outbox has had a slot.
+   * Returns the registered outboxes. The query derives {@link Outbox#hadSlot} from several signs,
+   * one of which is a row for the outbox in the housekeeping table {@code outbox_marks}. If the
+   * current role cannot read that table, the query ignores this sign. {@code hadSlot} can then be
+   * false although the outbox has had a slot.
    */
   public static List<Outbox> all(PostgresDatabase database) throws SQLException {
     boolean seesMarks = database.holds("SELECT has_table_privilege('outbox_marks', 'SELECT')");

@@ -9,9 +9,15 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 /**
  * The group roles of an installation, such as {@code outbox_writer_shop}.
  *
- * <p>A PostgreSQL server can have several installations, so the names of an installation's own roles end in a suffix. The roles without a suffix, such as {@code outbox_writer}, are called the <i>shared roles</i>.
+ * <p>A PostgreSQL server can have several installations, so the names of an installation's own
+ * roles end in a suffix. The roles without a suffix, such as {@code outbox_writer}, are called the
+ * <i>shared roles</i>.
  *
- * <p>If no other installation uses the shared roles, a new installation makes each of them a member of the matching role of its own. For example, {@code outbox_writer} becomes a member of {@code outbox_writer_shop}. The shared role is then an <i>alias</i>: granting it gives access to that installation. Only {@code outbox_monitor} can be an alias for several installations.
+ * <p>If no other installation uses the shared roles, a new installation makes each of them a member
+ * of the matching role of its own. For example, {@code outbox_writer} becomes a member of {@code
+ * outbox_writer_shop}. The shared role is then an <i>alias</i>: granting it gives access to that
+ * installation. Only {@code outbox_monitor} can be an alias for several installations.
+ *
  * @param suffix the end of each role's name, such as {@code _shop}; empty for the shared roles
  */
 public record Roles(String suffix) {
@@ -41,7 +47,9 @@ public record Roles(String suffix) {
 
   /**
    * The format string of a DO block. The block runs the SQL of the first argument. If that fails
-   * because a role already exists, it runs the SQL of the second argument instead. The second argument is needed because {@code outboxctl install} plans its changes first and executes them later. In between, another installation can create the shared roles.
+   * because a role already exists, it runs the SQL of the second argument instead. The second
+   * argument is needed because {@code outboxctl install} plans its changes first and executes them
+   * later. In between, another installation can create the shared roles.
    */
   private static final String UNLESS_TAKEN =
       """
@@ -74,7 +82,8 @@ public record Roles(String suffix) {
       "oid IN (SELECT refobjid FROM pg_shdepend WHERE refclassid = 'pg_authid'::regclass AND classid <> 'pg_auth_members'::regclass)";
 
   /**
-   * An SQL condition on a row of {@code pg_roles}, which is true if the role is an alias. An alias is a shared role that is a member of an installation's own role.
+   * An SQL condition on a row of {@code pg_roles}, which is true if the role is an alias. An alias
+   * is a shared role that is a member of an installation's own role.
    */
   public static final String IS_ALIAS =
       "oid IN (SELECT member FROM pg_auth_members WHERE starts_with(pg_get_userbyid(roleid), rolname || '_'))";
@@ -166,7 +175,9 @@ public record Roles(String suffix) {
   }
 
   /**
-   * Whether the installation's tables belong to a role other than its owner role, such as {@code outbox_owner_shop}. That can happen if a restore from a dump could not set the owners. The group roles then still have their privileges on the tables.
+   * Whether the installation's tables belong to a role other than its owner role, such as {@code
+   * outbox_owner_shop}. That can happen if a restore from a dump could not set the owners. The
+   * group roles then still have their privileges on the tables.
    */
   public boolean haveLostOwnership(PostgresDatabase database) throws SQLException {
     return database.holds(

@@ -62,7 +62,9 @@ public final class Sql {
 
   /**
    * Runs statements, and retries a statement that fails because of a deadlock or a concurrent
-   * change of the same catalog row. Such conflicts can occur with relays that are running at the same time. Because of the retries, the caller must pass only statements that are safe to repeat. A statement that is part of a larger transaction is not retried.
+   * change of the same catalog row. Such conflicts can occur with relays that are running at the
+   * same time. Because of the retries, the caller must pass only statements that are safe to
+   * repeat. A statement that is part of a larger transaction is not retried.
    */
   public static void runWithRetries(Context context, List<String> statements) throws SQLException {
     for (String sql : statements) {

@@ -19,7 +19,11 @@ import org.outboxconnect.storeadmin.Finding;
  * until certain standbys have received the WAL, and can make commits wait for synchronous standbys.
  * The queries need no privilege, but return more information to a member of {@code pg_monitor}.
  *
- * <p>This class also checks the standbys' copies of a <i>failover slot</i>. That is a logical slot that standbys copy, so that it survives a failover. The primary cannot see a copy directly. It sees only the oldest {@code catalog_xmin} of the standby's slots, which the standby reports through its physical slot. {@link StandbyCopy} judges the copy by that value. A <i>stale</i> slot is a slot on the standby that does not advance, such as the slot that a former primary has kept.
+ * <p>This class also checks the standbys' copies of a <i>failover slot</i>. That is a logical slot
+ * that standbys copy, so that it survives a failover. The primary cannot see a copy directly. It
+ * sees only the oldest {@code catalog_xmin} of the standby's slots, which the standby reports
+ * through its physical slot. {@link StandbyCopy} judges the copy by that value. A <i>stale</i> slot
+ * is a slot on the standby that does not advance, such as the slot that a former primary has kept.
  */
 public final class StandbySlots {
 
@@ -150,8 +154,8 @@ public final class StandbySlots {
 
   /**
    * Returns the connected standbys whose copy of the outbox's failover slot is not proven to keep
-   * up with the slot on the primary. If a copy seems to be missing or has stopped advancing, this method
-   * watches the copy for up to 90 seconds.
+   * up with the slot on the primary. If a copy seems to be missing or has stopped advancing, this
+   * method watches the copy for up to 90 seconds.
    */
   public List<Entry> doubtfulCopies() throws SQLException {
     return watch(StandbyCopy.PATIENCE, each -> each.last.copy.isSuspect() && !hasFollowed(each))
@@ -163,7 +167,12 @@ public final class StandbySlots {
   }
 
   /**
-   * Whether a standby's copy of the slot is healthy although it looks stale in the last reading of {@link #watch}. A copy looks stale if it is behind the primary's slot, but under load a healthy copy may be behind at every reading. This method therefore does not require the copy to catch up. The copy counts as healthy if it was level with the primary's slot at the first reading. It also counts as healthy if it has advanced at all since that reading, because a stale slot never moves.
+   * Whether a standby's copy of the slot is healthy although it looks stale in the last reading of
+   * {@link #watch}. A copy looks stale if it is behind the primary's slot, but under load a healthy
+   * copy may be behind at every reading. This method therefore does not require the copy to catch
+   * up. The copy counts as healthy if it was level with the primary's slot at the first reading. It
+   * also counts as healthy if it has advanced at all since that reading, because a stale slot never
+   * moves.
    */
   private static boolean hasFollowed(Watched entry) {
     return entry.last.copy == StandbyCopy.STALE
@@ -211,7 +220,10 @@ public final class StandbySlots {
             row.getObject("catalog_age", Long.class),
             row.getLong("own_age"),
             row.getLong("oldest_age"));
-    // Treat the state of the standby's copy as unknown if the physical slot has a fault. Do the same if the copy seems to keep up while nothing reads the outbox's slot. Without a reader, the outbox's slot does not advance. A stale slot on the standby can then stay level with the outbox's slot, and so look like a healthy copy.
+    // Treat the state of the standby's copy as unknown if the physical slot has a fault. Do the
+    // same if the copy seems to keep up while nothing reads the outbox's slot. Without a reader,
+    // the outbox's slot does not advance. A stale slot on the standby can then stay level with the
+    // outbox's slot, and so look like a healthy copy.
     boolean isHidden = fault != null || (copy == StandbyCopy.FOLLOWS && !row.getBoolean("is_read"));
     return new Entry(
         setting,

@@ -13,7 +13,9 @@ import org.outboxconnect.schema.internal.SchemaObject;
 import org.outboxconnect.schema.internal.SchemaPart;
 
 /**
- * A list of the tables of a database, which shows for each table whether it is "ours". A table is ours if an installation of Outbox Connect has created it. Reading this list from the database needs no privilege.
+ * A list of the tables of a database, which shows for each table whether it is "ours". A table is
+ * ours if an installation of Outbox Connect has created it. Reading this list from the database
+ * needs no privilege.
  */
 public record Tables(List<Table> all) {
 

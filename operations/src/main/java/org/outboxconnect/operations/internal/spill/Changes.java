@@ -42,7 +42,11 @@ final class Changes {
 
   /**
    * Tells whether a table is the heartbeat table, is a registered outbox, or has the name of a
-   * registered outbox. <p>The WAL records both the OID and the name of a table, and the query looks up both in the registry. The OID alone is not enough: the connector recognizes an outbox by name, and by the time of this query, the recorded name may belong to a table with a different OID.
+   * registered outbox.
+   *
+   * <p>The WAL records both the OID and the name of a table, and the query looks up both in the
+   * registry. The OID alone is not enough: the connector recognizes an outbox by name, and by the
+   * time of this query, the recorded name may belong to a table with a different OID.
    */
   private static final String OF_TABLE =
       """

@@ -16,8 +16,8 @@ import org.outboxconnect.operations.internal.cli.Json;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
- * Stores and deletes the safety copies of a slot's events, for {@code outboxctl spill}. Versions of the outbox schema before V21
- * do not support safety copies.
+ * Stores and deletes the safety copies of a slot's events, for {@code outboxctl spill}. Versions of
+ * the outbox schema before V21 do not support safety copies.
  */
 final class Copies {
 
@@ -46,8 +46,10 @@ final class Copies {
   }
 
   /**
-   * Makes the writers store a safety copy of each new event, beginning one second after this call. The delay is needed because a writer caches its decision about copies for one second. Returns the LSN up to which earlier runs of {@code outboxctl spill} have already copied the
-   * slot's events.
+   * Makes the writers store a safety copy of each new event, beginning one second after this call.
+   * The delay is needed because a writer caches its decision about copies for one second. Returns
+   * the LSN up to which earlier runs of {@code outboxctl spill} have already copied the slot's
+   * events.
    */
   long start() throws SQLException {
     return note(null, null, true);
@@ -55,7 +57,8 @@ final class Copies {
 
   /**
    * Records that every event written before this time has been moved out of the slot or has a
-   * safety copy. Those events survive a later loss of the slot, so the possible gap that is reported after such a loss covers a shorter period.
+   * safety copy. Those events survive a later loss of the slot, so the possible gap that is
+   * reported after such a loss covers a shorter period.
    */
   void noteSecured(@Nullable OffsetDateTime time) throws SQLException {
     note(null, time, false);

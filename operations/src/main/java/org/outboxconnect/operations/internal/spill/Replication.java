@@ -33,7 +33,9 @@ final class Replication {
       """;
 
   /**
-   * Thrown if a standby does not receive the WAL. Such a standby lacks the rows in which the spill has stored the events. The slot must therefore not advance past those events. If it did, a failover to that standby would leave the events neither in the slot nor in a table.
+   * Thrown if a standby does not receive the WAL. Such a standby lacks the rows in which the spill
+   * has stored the events. The slot must therefore not advance past those events. If it did, a
+   * failover to that standby would leave the events neither in the slot nor in a table.
    */
   static final class StandbyDown extends RuntimeException {
     private static final long serialVersionUID = 1;
@@ -91,7 +93,9 @@ final class Replication {
   }
 
   /**
-   * Waits until the synchronous standbys confirm a commit. If they take too long, the query timeout cancels the wait. PostgreSQL then still reports the commit as successful, so no exception is thrown. This method detects the timeout from the server's warning, or from the elapsed time.
+   * Waits until the synchronous standbys confirm a commit. If they take too long, the query timeout
+   * cancels the wait. PostgreSQL then still reports the commit as successful, so no exception is
+   * thrown. This method detects the timeout from the server's warning, or from the elapsed time.
    */
   private void awaitSynchronous() throws SQLException {
     long start = System.nanoTime();

@@ -19,9 +19,17 @@ import org.outboxconnect.postgresql.internal.replication.Standbys;
  * Protects the events of one stalled slot from being lost, either by moving them into a table or by
  * storing safety copies of them.
  *
- * <p>The slot's <em>headroom</em> is the amount of WAL that may still be written before the slot exceeds {@code max_slot_wal_keep_size}. Storing events uses up headroom, because it writes new WAL, which the slot retains too. This class therefore moves the events in <em>passes</em>. A pass reads the slot once, stores the events that it finds, and advances the slot past them. The WAL that a pass may write is limited, and that limit is called its <em>budget</em>. The slot still retains the WAL that one pass has written, so another pass follows, and advances the slot past that WAL.
+ * <p>The slot's <em>headroom</em> is the amount of WAL that may still be written before the slot
+ * exceeds {@code max_slot_wal_keep_size}. Storing events uses up headroom, because it writes new
+ * WAL, which the slot retains too. This class therefore moves the events in <em>passes</em>. A pass
+ * reads the slot once, stores the events that it finds, and advances the slot past them. The WAL
+ * that a pass may write is limited, and that limit is called its <em>budget</em>. The slot still
+ * retains the WAL that one pass has written, so another pass follows, and advances the slot past
+ * that WAL.
  *
- * <p>If the events cannot be moved, because the headroom is too small or a standby is down, this class also records a request in the database. The request tells the writers to store a safety copy of each new event.
+ * <p>If the events cannot be moved, because the headroom is too small or a standby is down, this
+ * class also records a request in the database. The request tells the writers to store a safety
+ * copy of each new event.
  */
 final class Rescue implements AutoCloseable {
 
@@ -31,14 +39,18 @@ final class Rescue implements AutoCloseable {
   private static final long NEGLIGIBLE_BYTES = 1 << 20;
 
   /**
-   * How long to wait until the writers notice the request to store safety copies. A writer checks for that request at most once a second.
+   * How long to wait until the writers notice the request to store safety copies. A writer checks
+   * for that request at most once a second.
    */
   private static final long WRITERS_NOTICE_MILLIS = 1_100;
 
   private static final int OPEN_TRANSACTION_POLLS = 20;
 
   /**
-   * Lists the open transactions and snapshots of other sessions, and the prepared transactions. {@link #copy} waits for them to end, because they may write events without safety copies. Snapshots are included because a transaction does not see the request to store safety copies if its snapshot is older than that request.
+   * Lists the open transactions and snapshots of other sessions, and the prepared transactions.
+   * {@link #copy} waits for them to end, because they may write events without safety copies.
+   * Snapshots are included because a transaction does not see the request to store safety copies if
+   * its snapshot is older than that request.
    */
   private static final String TRANSACTIONS_AND_SNAPSHOTS =
       """

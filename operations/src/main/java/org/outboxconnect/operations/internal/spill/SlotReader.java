@@ -46,7 +46,9 @@ final class SlotReader implements AutoCloseable {
   private long received;
 
   /**
-   * The LSN to which the slot may be advanced. Unlike {@link #received}, this LSN does not cover the transaction that the latest call of {@link #next} has returned, because the caller has yet to store that transaction.
+   * The LSN to which the slot may be advanced. Unlike {@link #received}, this LSN does not cover
+   * the transaction that the latest call of {@link #next} has returned, because the caller has yet
+   * to store that transaction.
    */
   private long reached;
 

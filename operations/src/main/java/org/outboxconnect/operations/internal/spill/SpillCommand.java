@@ -109,7 +109,9 @@ public final class SpillCommand extends Subcommand {
 
   /**
    * Warns that {@code --above auto} spills nothing while {@code max_slot_wal_keep_size} is
-   * unlimited. The setting is unlimited by default. The Helm chart runs this command on a schedule, and those runs must not fail on a server with default settings. This is therefore a warning and not an error.
+   * unlimited. The setting is unlimited by default. The Helm chart runs this command on a schedule,
+   * and those runs must not fail on a server with default settings. This is therefore a warning and
+   * not an error.
    */
   private void warnOfUnlimitedWal(Context context, Set<String> slots) throws SQLException {
     context

@@ -15,11 +15,19 @@ import org.postgresql.PGConnection;
 import org.postgresql.replication.PGReplicationStream;
 
 /**
- * Represents a slot that may be stalled, for the command {@code outboxctl spill}. This class watches whether the slot advances, takes it over from the connector that reads it, and releases its WAL.
+ * Represents a slot that may be stalled, for the command {@code outboxctl spill}. This class
+ * watches whether the slot advances, takes it over from the connector that reads it, and releases
+ * its WAL.
  *
- * <p>A slot has two positions. Its <em>confirmed position</em>, {@code confirmed_flush_lsn}, is the LSN that its reader has confirmed. The WAL after that position is the slot's <em>lag</em>. The second position, {@code restart_lsn}, is where decoding starts. The slot <em>retains</em> all WAL from {@code restart_lsn} on, and PostgreSQL can invalidate the slot if that WAL exceeds {@code max_slot_wal_keep_size}.
+ * <p>A slot has two positions. Its <em>confirmed position</em>, {@code confirmed_flush_lsn}, is the
+ * LSN that its reader has confirmed. The WAL after that position is the slot's <em>lag</em>. The
+ * second position, {@code restart_lsn}, is where decoding starts. The slot <em>retains</em> all WAL
+ * from {@code restart_lsn} on, and PostgreSQL can invalidate the slot if that WAL exceeds {@code
+ * max_slot_wal_keep_size}.
  *
- * <p>Confirming a position is therefore not enough to release WAL, because {@code restart_lsn} has to move too. PostgreSQL moves it with the help of <em>running-transactions records</em>. These are WAL records that list the transactions that were open when the record was written.
+ * <p>Confirming a position is therefore not enough to release WAL, because {@code restart_lsn} has
+ * to move too. PostgreSQL moves it with the help of <em>running-transactions records</em>. These
+ * are WAL records that list the transactions that were open when the record was written.
  */
 final class StalledSlot {
 
@@ -75,7 +83,9 @@ final class StalledSlot {
   }
 
   @Nullable String obstacle() throws SQLException {
-    // The SQL function outbox_spill_obstacle reports why a slot cannot be spilled. One such reason is the slot option two_phase, but the function checks that option only from schema version V21 on. The option is therefore checked here too.
+    // The SQL function outbox_spill_obstacle reports why a slot cannot be spilled. One such reason
+    // is the slot option two_phase, but the function checks that option only from schema version
+    // V21 on. The option is therefore checked here too.
     return database.holds("SELECT two_phase" + OWN, name)
         ? "it decodes prepared transactions (two_phase), whose events can still be rolled back"
         : database.text("SELECT outbox_spill_obstacle(?::text)", name);
@@ -119,12 +129,18 @@ final class StalledSlot {
   }
 
   /**
-   * Whether the slot's reader is up to date or is reducing its lag. The method watches the slot until it can tell. It returns false if the slot has no reader, if the slot stands still for the time {@code patience}, or if the lag is about to invalidate the slot.
- *
- * <p>The slot advances in steps, one for each confirmation by its reader. Between two steps, the lag grows even if the reader is catching up. The method therefore compares only lags that it has measured just after a step.
+   * Whether the slot's reader is up to date or is reducing its lag. The method watches the slot
+   * until it can tell. It returns false if the slot has no reader, if the slot stands still for the
+   * time {@code patience}, or if the lag is about to invalidate the slot.
+   *
+   * <p>The slot advances in steps, one for each confirmation by its reader. Between two steps, the
+   * lag grows even if the reader is catching up. The method therefore compares only lags that it
+   * has measured just after a step.
    *
    * @param threshold the lag, in bytes, up to which the slot needs no spill. It is negative if the
-   *     command was run without {@code --above}. Without that option, a connector also counts as catching up while it sends the events that an earlier spill has stored. The slot does not advance during that time, so the method watches those stored events instead
+   *     command was run without {@code --above}. Without that option, a connector also counts as
+   *     catching up while it sends the events that an earlier spill has stored. The slot does not
+   *     advance during that time, so the method watches those stored events instead
    */
   boolean isCatchingUp(Duration patience, long threshold, Consumer<String> messages)
       throws SQLException, InterruptedException {
@@ -180,9 +196,9 @@ final class StalledSlot {
   }
 
   /**
-   * Returns the bytes of WAL that may still be written before the slot exceeds its limit, {@code max_slot_wal_keep_size}. The
-   * result is practically unlimited if there is no limit, or if the next checkpoint would
-   * invalidate the slot anyway.
+   * Returns the bytes of WAL that may still be written before the slot exceeds its limit, {@code
+   * max_slot_wal_keep_size}. The result is practically unlimited if there is no limit, or if the
+   * next checkpoint would invalidate the slot anyway.
    */
   long headroom() throws SQLException {
     long safe = database.number("SELECT safe_wal_size" + OWN, name);
@@ -202,7 +218,10 @@ final class StalledSlot {
     long deadline = System.nanoTime() + TAKEOVER.toNanos();
     while (true) {
       try {
-        // Move restart_lsn forward before streaming. Decoding starts at restart_lsn, so the server would otherwise decode confirmed transactions again, and write the large ones to its disk. Advancing the slot to the position that it has already confirmed moves restart_lsn, and skips no events.
+        // Move restart_lsn forward before streaming. Decoding starts at restart_lsn, so the server
+        // would otherwise decode confirmed transactions again, and write the large ones to its
+        // disk. Advancing the slot to the position that it has already confirmed moves restart_lsn,
+        // and skips no events.
         Queries.run(replication, ADVANCE, name);
         return stream(replication, name, mayStream);
       } catch (SQLException e) {
@@ -253,8 +272,9 @@ final class StalledSlot {
   }
 
   /**
-   * Terminates the server process that is using the slot, if that process is a WAL sender. Any other process is either recovering the slot, or checking it on behalf of a connector. Such a process
-   * releases the slot by itself, so it is not terminated.
+   * Terminates the server process that is using the slot, if that process is a WAL sender. Any
+   * other process is either recovering the slot, or checking it on behalf of a connector. Such a
+   * process releases the slot by itself, so it is not terminated.
    */
   private void endReader() throws SQLException {
     try {
@@ -275,7 +295,11 @@ final class StalledSlot {
   }
 
   /**
-   * Makes PostgreSQL write two running-transactions records, so that {@code restart_lsn} can move past the transactions that have ended. The first record is the position to which {@code restart_lsn} can move. PostgreSQL moves it there only after a later record has shown that no transaction from before that position is still open. The second record serves as that later record.
+   * Makes PostgreSQL write two running-transactions records, so that {@code restart_lsn} can move
+   * past the transactions that have ended. The first record is the position to which {@code
+   * restart_lsn} can move. PostgreSQL moves it there only after a later record has shown that no
+   * transaction from before that position is still open. The second record serves as that later
+   * record.
    */
   void logRunningTransactions() throws SQLException, InterruptedException {
     if (database.holds(
@@ -307,18 +331,27 @@ final class StalledSlot {
   }
 
   /**
-   * Flushes the WAL to disk, including earlier asynchronous commits. The method does so by committing a transaction. A commit flushes the WAL only if its transaction has written something. The transaction therefore updates {@code outbox_spills.checked_at}, the time at which a spill last checked the slot.
+   * Flushes the WAL to disk, including earlier asynchronous commits. The method does so by
+   * committing a transaction. A commit flushes the WAL only if its transaction has written
+   * something. The transaction therefore updates {@code outbox_spills.checked_at}, the time at
+   * which a spill last checked the slot.
    */
   void flush() throws SQLException {
     firstSpilled(true);
   }
 
   /**
-   * Releases the WAL that the spill has confirmed, by moving {@code restart_lsn} as far as possible.
- *
- * <p>While a reader streams the slot, each confirmation moves {@code restart_lsn} by only one running-transactions record. After the spill has read the slot, {@code restart_lsn} can therefore be many such records behind the confirmed position. This method advances the slot to the position that it has already confirmed. PostgreSQL then reads the WAL between the two positions a second time, and moves {@code restart_lsn} by all those records at once.
- *
- * <p>Advancing the slot also removes the temporary decoding files that a failed reader has left on the server.
+   * Releases the WAL that the spill has confirmed, by moving {@code restart_lsn} as far as
+   * possible.
+   *
+   * <p>While a reader streams the slot, each confirmation moves {@code restart_lsn} by only one
+   * running-transactions record. After the spill has read the slot, {@code restart_lsn} can
+   * therefore be many such records behind the confirmed position. This method advances the slot to
+   * the position that it has already confirmed. PostgreSQL then reads the WAL between the two
+   * positions a second time, and moves {@code restart_lsn} by all those records at once.
+   *
+   * <p>Advancing the slot also removes the temporary decoding files that a failed reader has left
+   * on the server.
    */
   void releaseWal() throws SQLException, InterruptedException {
     for (int attempts = 20; attempts > 0 && isActive(); attempts--) {
@@ -330,7 +363,9 @@ final class StalledSlot {
       database.execute(ADVANCE, name);
     } catch (SQLException e) {
       if (!isTakenByConnector(e)) {
-        // Rethrow the failure, unless the connector has taken the slot back. If the connector has the slot, the failure is harmless. PostgreSQL then reads the same WAL again for the connector, which also moves restart_lsn.
+        // Rethrow the failure, unless the connector has taken the slot back. If the connector has
+        // the slot, the failure is harmless. PostgreSQL then reads the same WAL again for the
+        // connector, which also moves restart_lsn.
         throw e;
       }
     }

@@ -17,9 +17,11 @@ import org.outboxconnect.postgresql.internal.replication.PgOutput;
  * Turns the messages of pgoutput into committed transactions.
  *
  * <p>With version 1 of the pgoutput protocol, the server buffers a large transaction on its own
- * disk until the commit, even if the transaction contains no event. With version 2, the server <i>streams</i> such a transaction: it sends the changes in blocks, before it knows whether the transaction will commit. Each streamed change names its subtransaction.
- * This class reads version 2, and buffers the streamed changes until their transaction commits or
- * rolls back. It converts them to the form of version 1, because that is what the connectors read.
+ * disk until the commit, even if the transaction contains no event. With version 2, the server
+ * <i>streams</i> such a transaction: it sends the changes in blocks, before it knows whether the
+ * transaction will commit. Each streamed change names its subtransaction. This class reads version
+ * 2, and buffers the streamed changes until their transaction commits or rolls back. It converts
+ * them to the form of version 1, because that is what the connectors read.
  */
 final class Transactions implements AutoCloseable {
 
@@ -35,7 +37,10 @@ final class Transactions implements AutoCloseable {
       """;
 
   /**
-   * Identifies a transaction by its ID, its commit time in microseconds and its end LSN. A spill uses these values to recognize a transaction that an interrupted spill has already stored, and that the slot sends again. An equal end LSN alone would not prove that the two transactions are the same.
+   * Identifies a transaction by its ID, its commit time in microseconds and its end LSN. A spill
+   * uses these values to recognize a transaction that an interrupted spill has already stored, and
+   * that the slot sends again. An equal end LSN alone would not prove that the two transactions are
+   * the same.
    */
   record Identity(long id, long micros, long endLsn) {}
 

@@ -20,7 +20,8 @@ import org.outboxconnect.postgresql.internal.replication.PgOutput;
 final class Transfer {
 
   /**
-   * The size of a chunk. A chunk ends when it has this many bytes to store, or when the pass has read sixteen times this many bytes of the slot's WAL for that chunk.
+   * The size of a chunk. A chunk ends when it has this many bytes to store, or when the pass has
+   * read sixteen times this many bytes of the slot's WAL for that chunk.
    */
   static final long CHUNK_BYTES = 16 << 20;
 
@@ -31,7 +32,9 @@ final class Transfer {
   private final Tally tally;
 
   /**
-   * The last transaction that an earlier pass has stored. If that pass was interrupted before it had advanced the slot, the slot sends this transaction again, together with the earlier transactions of the same chunk.
+   * The last transaction that an earlier pass has stored. If that pass was interrupted before it
+   * had advanced the slot, the slot sends this transaction again, together with the earlier
+   * transactions of the same chunk.
    */
   private final Identity spilledBefore;
 
@@ -79,7 +82,10 @@ final class Transfer {
         try (Transactions.Committed next = reader.next(until, replication::await)) {
           long size = next == null ? 0 : next.walBytes();
           boolean isFull = chunk.walBytes() >= CHUNK_BYTES || chunk.walBytes() + size > left;
-          // Until the reader has reached the end LSN of spilledBefore, the slot may still send that transaction again. That would show that an earlier pass has already stored every event that the chunk has collected so far, and add() would discard those events. So do not commit the chunk before the reader has reached that LSN.
+          // Until the reader has reached the end LSN of spilledBefore, the slot may still send that
+          // transaction again. That would show that an earlier pass has already stored every event
+          // that the chunk has collected so far, and add() would discard those events. So do not
+          // commit the chunk before the reader has reached that LSN.
           if ((next == null || isFull) && reader.reached() >= spilledBefore.endLsn()) {
             if (chunk.walBytes() > left) {
               needed = chunk.walBytes();

@@ -53,7 +53,11 @@ final class ConnectorStates {
     }
   }
 
-  /** Returns the connectors that read the slot of a one-table setup, each with its state. The result includes connectors that only might read the slot, for example because a config provider supplies their slot name. */
+  /**
+   * Returns the connectors that read the slot of a one-table setup, each with its state. The result
+   * includes connectors that only might read the slot, for example because a config provider
+   * supplies their slot name.
+   */
   List<String> of(OutboxSample outbox) {
     if (!context.hasConnect()) {
       return List.of();

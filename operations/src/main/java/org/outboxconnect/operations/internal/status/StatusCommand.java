@@ -161,7 +161,11 @@ public final class StatusCommand extends Subcommand {
           "No outbox can be read", "grant %s to this role".formatted(context.role("monitor")));
     }
     report.addAdvice(monitor, limit != null);
-    // The report has two kinds of entry: findings affect the exit code, and advice does not. addAdvice has added the problems of a one-table outbox as advice, so turn them into findings. However, leave them as advice if the database also has an inbox. Earlier releases overlooked a one-table outbox beside an inbox and exited with 0, and the exit code has to stay compatible with them.
+    // The report has two kinds of entry: findings affect the exit code, and advice does not.
+    // addAdvice has added the problems of a one-table outbox as advice, so turn them into findings.
+    // However, leave them as advice if the database also has an inbox. Earlier releases overlooked
+    // a one-table outbox beside an inbox and exited with 0, and the exit code has to stay
+    // compatible with them.
     if (!oneTable.isEmpty() && !store.inbox().isInstalled()) {
       report.promoteAdvice();
     }
@@ -176,7 +180,10 @@ public final class StatusCommand extends Subcommand {
   }
 
   /**
-   * Runs the monitor's checks on a database that may use the one-table setup, because it has no table {@code outbox_registry}. The checks can find an outbox table without finding its slot. A connector's settings may name that slot, so this method then fetches the connectors from Kafka Connect, and repeats the checks with them.
+   * Runs the monitor's checks on a database that may use the one-table setup, because it has no
+   * table {@code outbox_registry}. The checks can find an outbox table without finding its slot. A
+   * connector's settings may name that slot, so this method then fetches the connectors from Kafka
+   * Connect, and repeats the checks with them.
    */
   private MonitorView pollForOneTable(Context context) {
     MonitorView monitor = poll(context, List.of());

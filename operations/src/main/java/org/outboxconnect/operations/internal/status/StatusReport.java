@@ -19,13 +19,20 @@ import org.outboxconnect.storeadmin.InboxAdmin;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
-/** The table rows and the problems that {@code outboxctl status} prints for any database. A problem is reported either as a <i>finding</i>, which changes the exit code, or as <i>advice</i>, which does not. */
+/**
+ * The table rows and the problems that {@code outboxctl status} prints for any database. A problem
+ * is reported either as a <i>finding</i>, which changes the exit code, or as <i>advice</i>, which
+ * does not.
+ */
 final class StatusReport {
 
   private static final String DELAYED = FindingKind.OLDEST_UNPUBLISHED_TOO_OLD.rule();
 
   /**
-   * The database schema of the installation whose findings are currently being added. Each finding is stored with the value that this field has at that moment. If the finding's hint suggests a command, the report adds the stored schema to that command. The field is null if the commands need no schema.
+   * The database schema of the installation whose findings are currently being added. Each finding
+   * is stored with the value that this field has at that moment. If the finding's hint suggests a
+   * command, the report adds the stored schema to that command. The field is null if the commands
+   * need no schema.
    */
   @Nullable String schema;
 
@@ -69,7 +76,8 @@ final class StatusReport {
    * only information, and does not count as a finding.
    *
    * @param estimated the columns of {@link OutboxRow} that are estimates
-   * @param unfinishedCheck the code of a problem, such as {@code rows_missed}, whose check has not finished because of the backlog. The outbox may or may not have that problem
+   * @param unfinishedCheck the code of a problem, such as {@code rows_missed}, whose check has not
+   *     finished because of the backlog. The outbox may or may not have that problem
    */
   record BacklogRow(String outbox, List<String> estimated, @Nullable String unfinishedCheck) {}
 
@@ -167,7 +175,8 @@ final class StatusReport {
 
   /**
    * Adds the problems that the monitor's rules find and that this command has not found itself.
-   * They are reported as advice instead of findings, so that the exit code stays compatible with earlier releases.
+   * They are reported as advice instead of findings, so that the exit code stays compatible with
+   * earlier releases.
    *
    * @param hasOwnDelayLimit whether the user has given {@code --max-delay}. If so, the monitor's
    *     findings about delay are left out, because that option replaces the monitor's threshold

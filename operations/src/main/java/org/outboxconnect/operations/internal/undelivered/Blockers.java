@@ -19,7 +19,10 @@ import org.outboxconnect.storeadmin.PendingEvents.State;
 final class Blockers {
 
   /**
-   * One line of the output of {@code parked list --group}. Each pending event is assigned to a group by three properties of the event that blocks it: the reason why that event is undelivered, its topic and its aggregate type. The line counts the group's parked events and its waiting events.
+   * One line of the output of {@code parked list --group}. Each pending event is assigned to a
+   * group by three properties of the event that blocks it: the reason why that event is
+   * undelivered, its topic and its aggregate type. The line counts the group's parked events and
+   * its waiting events.
    */
   record Group(
       String outbox,
@@ -70,8 +73,10 @@ final class Blockers {
   }
 
   /**
-   * Returns the event that blocks the given event. If the given event is parked or waits for its topic, it counts as its own blocker. If no event blocks it, and the relay just has not sent it yet, the result is null. Call this method for all pending events in order, because it looks for the blocking event
-   * among the events of earlier calls.
+   * Returns the event that blocks the given event. If the given event is parked or waits for its
+   * topic, it counts as its own blocker. If no event blocks it, and the relay just has not sent it
+   * yet, the result is null. Call this method for all pending events in order, because it looks for
+   * the blocking event among the events of earlier calls.
    */
   @Nullable Pending next(Pending event) {
     if (event.state() == State.HOLDS_TOPIC) {

@@ -62,8 +62,9 @@ final class CauseFilter {
 
   /**
    * Reports that {@code --topic} has skipped events because their topic is unknown. This is a
-   * warning if other events have matched, and an error if no event has matched. The method also warns if some events are parked or wait for a topic, but the filters match none of them. Call it after {@link
-   * #selects} has seen all events.
+   * warning if other events have matched, and an error if no event has matched. The method also
+   * warns if some events are parked or wait for a topic, but the filters match none of them. Call
+   * it after {@link #selects} has seen all events.
    */
   void reportUnknownTopics(Plan plan) {
     String problem = "--topic skips parked events whose topic the relay has not recorded";

@@ -35,7 +35,9 @@ import picocli.CommandLine.Option;
 final class Corrections {
 
   /**
-   * The names that {@code --set} accepts although they are not columns of the outbox. If an event names its own topic, its column {@code payload} holds an {@link Envelope}. The envelope is a JSON object that contains the event's value together with the parts that are listed here.
+   * The names that {@code --set} accepts although they are not columns of the outbox. If an event
+   * names its own topic, its column {@code payload} holds an {@link Envelope}. The envelope is a
+   * JSON object that contains the event's value together with the parts that are listed here.
    */
   private static final List<String> PARTS = List.of("topic", "partition", "key", "timestamp");
 
@@ -182,7 +184,16 @@ final class Corrections {
   }
 
   /**
-   * Returns the headers of {@code --set headers}, which replace the event's original headers. If the payload is not JSON, three of the original headers are kept: <ul> <li>The header that marks the payload's format is always kept. <li>The content type is kept unless the correction sets it. <li>{@link Envelope#SENT_AT} is kept unless the correction sets it. This header shows that the application gave its Kafka record no timestamp, and that the stored timestamp is only the time of the send. </ul>
+   * Returns the headers of {@code --set headers}, which replace the event's original headers. If
+   * the payload is not JSON, three of the original headers are kept:
+   *
+   * <ul>
+   *   <li>The header that marks the payload's format is always kept.
+   *   <li>The content type is kept unless the correction sets it.
+   *   <li>{@link Envelope#SENT_AT} is kept unless the correction sets it. This header shows that
+   *       the application gave its Kafka record no timestamp, and that the stored timestamp is only
+   *       the time of the send.
+   * </ul>
    */
   private String headers(PayloadFormat format, @Nullable String original) {
     if (!(parse(get("headers")) instanceof ObjectNode corrected)) {

@@ -134,7 +134,8 @@ public final class DeadLettersCommand {
     }
 
     /**
-     * Counts the dead letters that remain after a retry. With {@code --all}, the count includes the records that the consumer has dead-lettered in the meantime.
+     * Counts the dead letters that remain after a retry. With {@code --all}, the count includes the
+     * records that the consumer has dead-lettered in the meantime.
      */
     List<Count> remaining(Context context, DeadLetters retried) {
       return selection.isAll()

@@ -8,7 +8,9 @@ import org.outboxconnect.operations.internal.cli.Output;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The options that the {@code show} subcommands share, and the code that prints a record's content. */
+/**
+ * The options that the {@code show} subcommands share, and the code that prints a record's content.
+ */
 final class OneRecord {
 
   @Parameters(paramLabel = "ID", description = "An ID from the list.")

@@ -23,9 +23,12 @@ import org.outboxconnect.storeadmin.PendingEvents.State;
 import picocli.CommandLine.Mixin;
 
 /**
- * The base class of the commands {@code parked retry} and {@code parked discard}. It selects the events to change in each outbox.
+ * The base class of the commands {@code parked retry} and {@code parked discard}. It selects the
+ * events to change in each outbox.
  *
- * <p>Besides parked events, the user can select <i>waiting</i> events, by their IDs or with {@code --include-waiting}. A waiting event is undelivered, but is not parked itself. For example, it may be held behind a parked event.
+ * <p>Besides parked events, the user can select <i>waiting</i> events, by their IDs or with {@code
+ * --include-waiting}. A waiting event is undelivered, but is not parked itself. For example, it may
+ * be held behind a parked event.
  */
 abstract class ParkedChange extends Subcommand {
   @Mixin Selection selection = new Selection();
@@ -117,7 +120,9 @@ abstract class ParkedChange extends Subcommand {
   }
 
   /**
-   * Looks for waiting events among the IDs given on the command line. Returns the IDs of the waiting events that the command can change. If the command cannot change an event, and that event therefore stays blocked, this method adds a warning to the plan.
+   * Looks for waiting events among the IDs given on the command line. Returns the IDs of the
+   * waiting events that the command can change. If the command cannot change an event, and that
+   * event therefore stays blocked, this method adds a warning to the plan.
    */
   private List<String> namedWaiting(Plan plan, PendingEvents events, Set<String> parked) {
     Set<String> named = Set.copyOf(selection.ids());

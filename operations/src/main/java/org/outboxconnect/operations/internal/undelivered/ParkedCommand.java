@@ -86,7 +86,9 @@ public final class ParkedCommand {
   }
 
   /**
-   * One line of the output of {@code parked list}. An event's topic can depend on the relay's setting {@code topic.pattern}. This command therefore cannot always determine the topic, and {@code topic} is null if it cannot.
+   * One line of the output of {@code parked list}. An event's topic can depend on the relay's
+   * setting {@code topic.pattern}. This command therefore cannot always determine the topic, and
+   * {@code topic} is null if it cannot.
    */
   record Row(
       String id,

@@ -47,7 +47,9 @@ final class Quarantine {
    *     {@code key}
    * @param id the event ID. A quarantined logical decoding message that contained no event has no
    *     event ID, so its {@code id} equals its {@code key}
-   * @param payload the payload in the form in which the outbox stores it; null unless the predicate {@code keepPayload}, which is passed to the constructor of {@link Quarantine}, accepts the event's ID
+   * @param payload the payload in the form in which the outbox stores it; null unless the predicate
+   *     {@code keepPayload}, which is passed to the constructor of {@link Quarantine}, accepts the
+   *     event's ID
    */
   record Entry(
       String key,
@@ -62,7 +64,9 @@ final class Quarantine {
     }
 
     /**
-     * Returns the format of the payload. The event's own headers name the format, but the quarantine record omits those headers if they are too large. The record therefore also has a separate header for the format.
+     * Returns the format of the payload. The event's own headers name the format, but the
+     * quarantine record omits those headers if they are too large. The record therefore also has a
+     * separate header for the format.
      */
     PayloadFormat format() {
       PayloadFormat named = PayloadFormat.named(field("payload.format"));
@@ -157,7 +161,10 @@ final class Quarantine {
   }
 
   /**
-   * Whether some entries may belong to another service's database. A quarantine record names its table but not its database, so the records of two outboxes with the same name look alike. This method returns true if there are more unresolved entries than this outbox's relay has reported as quarantined in {@code outbox_status}.
+   * Whether some entries may belong to another service's database. A quarantine record names its
+   * table but not its database, so the records of two outboxes with the same name look alike. This
+   * method returns true if there are more unresolved entries than this outbox's relay has reported
+   * as quarantined in {@code outbox_status}.
    */
   boolean mayHaveForeignEntries() {
     return pending.size() > reported;

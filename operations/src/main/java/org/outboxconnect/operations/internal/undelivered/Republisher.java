@@ -78,10 +78,15 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
 
   /**
    * Updates the event's headers and aggregate after the operator has corrected its topic or key.
- *
- * <p>A corrected topic is added to the headers. The SQL write function reads the topic from there, and checks that the relay allows it.
- *
- * <p>An event can store a Kafka producer's record, for example one that was sent with {@code KafkaTemplate}. The aggregate type of such an event is derived from the topic, and the aggregate ID from the key. This method derives the type and the ID again from the corrected topic and key, but keeps a type or ID that the operator has set explicitly. The new aggregate then decides the event's shard and order.
+   *
+   * <p>A corrected topic is added to the headers. The SQL write function reads the topic from
+   * there, and checks that the relay allows it.
+   *
+   * <p>An event can store a Kafka producer's record, for example one that was sent with {@code
+   * KafkaTemplate}. The aggregate type of such an event is derived from the topic, and the
+   * aggregate ID from the key. This method derives the type and the ID again from the corrected
+   * topic and key, but keeps a type or ID that the operator has set explicitly. The new aggregate
+   * then decides the event's shard and order.
    */
   private void follow(Envelope envelope, Map<String, String> event) throws SQLException {
     if (corrections.has("topic")) {
@@ -123,7 +128,10 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
     putIfPresent(event, "aggregate_id", entry.aggregateId());
     putIfPresent(event, "payload", entry.payload());
     if (entry.field("headers.length") == null) {
-      // If the event's headers were too large for the quarantine record, that record has the field headers.length instead. This record does not have that field, so no headers were omitted. Missing headers therefore mean that the event's column "headers" was NULL. Use an empty JSON object for them.
+      // If the event's headers were too large for the quarantine record, that record has the field
+      // headers.length instead. This record does not have that field, so no headers were omitted.
+      // Missing headers therefore mean that the event's column "headers" was NULL. Use an empty
+      // JSON object for them.
       event.putIfAbsent("headers", "{}");
     }
     return event;

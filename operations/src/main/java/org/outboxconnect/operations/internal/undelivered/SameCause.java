@@ -29,9 +29,12 @@ import picocli.CommandLine.Option;
 
 /**
  * The option {@code --include-waiting} and its related options, which extend a selection of parked
- * events to the waiting events that would provably fail in the same way. A waiting event is an undelivered event that is not parked itself.
+ * events to the waiting events that would provably fail in the same way. A waiting event is an
+ * undelivered event that is not parked itself.
  *
- * <p>A validation rule checks certain properties of an event, such as its aggregate type and its topic. Suppose that an event was parked for violating such a rule. A waiting event with the same values in all of those properties would violate the rule too.
+ * <p>A validation rule checks certain properties of an event, such as its aggregate type and its
+ * topic. Suppose that an event was parked for violating such a rule. A waiting event with the same
+ * values in all of those properties would violate the rule too.
  */
 final class SameCause {
 
@@ -71,9 +74,13 @@ final class SameCause {
   }
 
   /**
-   * Returns a predicate that selects the events that match the filter, and the waiting events that would fail in the same way. The predicate needs the events' content.
+   * Returns a predicate that selects the events that match the filter, and the waiting events that
+   * would fail in the same way. The predicate needs the events' content.
    *
-   * @param isDiscard whether the events are to be discarded. With a polling relay, a discard selects a waiting event only if it waits behind a selected parked event of the same aggregate. The other waiting events are not discarded, because the relay may be able to send them with its current settings.
+   * @param isDiscard whether the events are to be discarded. With a polling relay, a discard
+   *     selects a waiting event only if it waits behind a selected parked event of the same
+   *     aggregate. The other waiting events are not discarded, because the relay may be able to
+   *     send them with its current settings.
    */
   Predicate<Pending> widen(CauseFilter filter, PendingEvents events, boolean isDiscard) {
     Set<String> blocked = new HashSet<>();
@@ -197,7 +204,11 @@ final class SameCause {
   }
 
   /**
-   * Whether the event is within the size limit {@code --max-bytes}. The result is false if {@code reason} is not about size. This method measures only the value of the event's Kafka record, without the key and the headers. An event that exceeds the limit only together with its key and headers therefore counts as fitting. Such an event is not selected, and the relay checks it later.
+   * Whether the event is within the size limit {@code --max-bytes}. The result is false if {@code
+   * reason} is not about size. This method measures only the value of the event's Kafka record,
+   * without the key and the headers. An event that exceeds the limit only together with its key and
+   * headers therefore counts as fitting. Such an event is not selected, and the relay checks it
+   * later.
    */
   private boolean fits(String reason, Pending event) {
     if (maxBytes == null || !(isSizeRule(reason) || isSizeRefusal(reason))) {

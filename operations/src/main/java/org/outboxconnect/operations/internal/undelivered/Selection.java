@@ -46,8 +46,10 @@ final class Selection {
   }
 
   /**
-   * Warns about each ID on the command line that is missing from {@code found}. {@code found} has the IDs of the events that are in the expected {@code state}, such as "parked". A missing ID is not an error, because an earlier run of the
-   * command may already have retried or discarded that event.
+   * Warns about each ID on the command line that is missing from {@code found}. {@code found} has
+   * the IDs of the events that are in the expected {@code state}, such as "parked". A missing ID is
+   * not an error, because an earlier run of the command may already have retried or discarded that
+   * event.
    */
   void warnOfMissing(Collection<String> found, String state, Plan plan) {
     ids().stream()

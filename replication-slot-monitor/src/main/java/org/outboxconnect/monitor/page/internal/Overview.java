@@ -16,7 +16,8 @@ import org.outboxconnect.monitor.status.Subject;
 import org.outboxconnect.monitor.verdict.FindingKind;
 
 /**
- * Provides the data that the HTML template of the status page shows. The page shows a server, an outbox or a slot as OK only if a recent poll has confirmed that state.
+ * Provides the data that the HTML template of the status page shows. The page shows a server, an
+ * outbox or a slot as OK only if a recent poll has confirmed that state.
  */
 public final class Overview {
 

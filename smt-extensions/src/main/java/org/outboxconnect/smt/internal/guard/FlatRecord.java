@@ -23,8 +23,9 @@ import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 import org.outboxconnect.smt.internal.plugin.RecordHeaders;
 
 /**
- * Builds a record for the quarantine topic. The record contains only strings, and fits the producer's size limit. A value that is too long is replaced by its length and SHA-256. An instance builds only
- * one record, and is used by only one thread.
+ * Builds a record for the quarantine topic. The record contains only strings, and fits the
+ * producer's size limit. A value that is too long is replaced by its length and SHA-256. An
+ * instance builds only one record, and is used by only one thread.
  */
 final class FlatRecord {
 
@@ -84,7 +85,10 @@ final class FlatRecord {
   }
 
   /**
-   * Sets the format in which the payload column stores the record's value, such as Base64 for a binary payload. {@code OutboxConverter} then decodes the value before it is sent. If the column's text is not valid in this format, the quarantine record carries that text without decoding.
+   * Sets the format in which the payload column stores the record's value, such as Base64 for a
+   * binary payload. {@code OutboxConverter} then decodes the value before it is sent. If the
+   * column's text is not valid in this format, the quarantine record carries that text without
+   * decoding.
    */
   void valueHasFormat(PayloadFormat stored) {
     String value = pieces.get(VALUE);

@@ -47,7 +47,8 @@ public final class MessageChanges {
   }
 
   /**
-   * Returns the change record for the message: a new record with the same headers, offset and timestamp.
+   * Returns the change record for the message: a new record with the same headers, offset and
+   * timestamp.
    *
    * @param message what {@link LogicalMessage#forOutbox} found in the record
    * @param event the event that {@link LogicalMessage#row} has read from the message. That method

@@ -14,9 +14,14 @@ import org.outboxconnect.records.internal.row.OutboxRow;
  * Carries an event's {@link PayloadFormat} from its row to {@code OutboxConverter}, as a Connect
  * header.
  *
- * <p>A binary payload or a tombstone is stored in the row as text, which {@code OutboxConverter} has to decode. The JSON column {@code headers} of such a row has a member that names the payload's format. That member is the <i>marker</i>. The connector's task copies the marker to a header of the record, but only if the connector uses {@code OutboxConverter}.
+ * <p>A binary payload or a tombstone is stored in the row as text, which {@code OutboxConverter}
+ * has to decode. The JSON column {@code headers} of such a row has a member that names the
+ * payload's format. That member is the <i>marker</i>. The connector's task copies the marker to a
+ * header of the record, but only if the connector uses {@code OutboxConverter}.
  *
- * <p>A marker that is in the row but not in the record therefore shows that nothing will decode the payload. The stored text would be published instead of the real value, so the SMTs reject such a record with {@link #requireNoted}.
+ * <p>A marker that is in the row but not in the record therefore shows that nothing will decode the
+ * payload. The stored text would be published instead of the real value, so the SMTs reject such a
+ * record with {@link #requireNoted}.
  */
 public final class PayloadMarker {
 

@@ -18,7 +18,9 @@ import org.apache.kafka.common.metrics.PluginMetrics;
 public final class PluginCounters {
 
   /**
-   * The highest value of the metric tag {@code start}. Each failed start of a task can leave its metrics registered, so {@link #showIn} numbers the metrics of later starts with this tag. The limit is high, because a task may fail to start many times while a user corrects a setting.
+   * The highest value of the metric tag {@code start}. Each failed start of a task can leave its
+   * metrics registered, so {@link #showIn} numbers the metrics of later starts with this tag. The
+   * limit is high, because a task may fail to start many times while a user corrects a setting.
    */
   private static final int MOST_STARTS = 1_000;
 

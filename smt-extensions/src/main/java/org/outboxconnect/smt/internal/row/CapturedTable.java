@@ -13,14 +13,22 @@ import org.outboxconnect.records.internal.row.Column;
 
 /**
  * Locates the parts of a row in the change events of one captured table, which need not be an
- * outbox. <p>Debezium calls the schema of a change event the envelope. This class recognizes an envelope by the schema's name and fields. It cannot use Debezium's classes for that, because Connect hides those classes from any plugin that is not installed in Debezium's folder.
+ * outbox.
+ *
+ * <p>Debezium calls the schema of a change event the envelope. This class recognizes an envelope by
+ * the schema's name and fields. It cannot use Debezium's classes for that, because Connect hides
+ * those classes from any plugin that is not installed in Debezium's folder.
  */
 final class CapturedTable {
 
   private static final String ENVELOPE_SUFFIX = ".Envelope";
 
   /**
-   * The two columns that identify an outbox. The other outbox columns are deliberately not required here. Suppose that the publication's column list omits one of those other columns. The table still counts as an outbox, so its events fail with an error that names the missing column. If the table did not count as an outbox, its events would go to Debezium's topic for the table, where no consumer expects them, and the task would stay RUNNING.
+   * The two columns that identify an outbox. The other outbox columns are deliberately not required
+   * here. Suppose that the publication's column list omits one of those other columns. The table
+   * still counts as an outbox, so its events fail with an error that names the missing column. If
+   * the table did not count as an outbox, its events would go to Debezium's topic for the table,
+   * where no consumer expects them, and the task would stay RUNNING.
    */
   private static final List<String> SIGNATURE = List.of("aggregate_type", "aggregate_id");
 

@@ -8,9 +8,13 @@ import org.jspecify.annotations.Nullable;
  * Connect gives an SMT no access to the task, but runs the SMT on the task's thread, so the task
  * passes this object in a thread-local variable.
  *
- * @param validates whether the task validates each event itself and parks the invalid ones. If so, no invalid event reaches the guard.
- * @param keeper a callback that stores the complete event in the database, and throws if that fails. The guard calls it when an invalid event is too large to fit into its record for the quarantine topic.
- * @param remedy the advice that the guard adds to its error message when an invalid event makes the task fail. It tells the operator how to make the connector continue past that event.
+ * @param validates whether the task validates each event itself and parks the invalid ones. If so,
+ *     no invalid event reaches the guard.
+ * @param keeper a callback that stores the complete event in the database, and throws if that
+ *     fails. The guard calls it when an invalid event is too large to fit into its record for the
+ *     quarantine topic.
+ * @param remedy the advice that the guard adds to its error message when an invalid event makes the
+ *     task fail. It tells the operator how to make the connector continue past that event.
  */
 public record GuardHost(boolean validates, Consumer<CapturedRow> keeper, String remedy) {
 

@@ -10,8 +10,9 @@ import org.slf4j.Logger;
 
 /**
  * Logs one warning if events pass through the SMT {@code OutboxHeaders} without being recognized as
- * events. That has two possible causes. Either Debezium's EventRouter transform has run first and already routed the events, or the events come from a table whose column names differ from those of our outbox.
- * Thread-safe.
+ * events. That has two possible causes. Either Debezium's EventRouter transform has run first and
+ * already routed the events, or the events come from a table whose column names differ from those
+ * of our outbox. Thread-safe.
  */
 public final class Misplacement {
 

@@ -42,7 +42,8 @@ public final class OutboxTables {
    * change of a table.
    *
    * @throws DataException for a captured change of a table that is not an outbox; the message names
-   *     that table. Without this exception, the mistake would go unnoticed: the task would stay RUNNING, and the record would either go to Debezium's topic for that table or be dropped
+   *     that table. Without this exception, the mistake would go unnoticed: the task would stay
+   *     RUNNING, and the record would either go to Debezium's topic for that table or be dropped
    */
   public Captured capturedBy(ConnectRecord<?> record) {
     if (!(record.value() instanceof Struct change)) {

@@ -9,7 +9,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Recognizes probes, so that an SMT can drop them. A probe is a test row that {@code
  * OutboxCdcSource} inserts with the SQL function {@code outbox_cdc_probe}. That connector drops its
- * probes itself, but some probes can still be in the slot when an operator replaces the connector with Debezium's {@code PostgresConnector}. Thread-safe.
+ * probes itself, but some probes can still be in the slot when an operator replaces the connector
+ * with Debezium's {@code PostgresConnector}. Thread-safe.
  */
 public final class ProbeFilter {
 

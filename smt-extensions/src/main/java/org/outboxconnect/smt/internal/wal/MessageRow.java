@@ -33,9 +33,12 @@ public record MessageRow(
     String payload) {
 
   /**
-   * The deepest nesting of JSON objects and arrays that is accepted. Text that is nested more deeply cannot have come from a jsonb value, and would break consumers' parsers.
- *
- * <p>PostgreSQL limits the depth of a jsonb value, because its parser is recursive and runs out of stack. By default, that happens before 20,000 levels. Even with the highest {@code max_stack_depth} that a process with 8 MB of stack allows, it happens before 76,000 levels.
+   * The deepest nesting of JSON objects and arrays that is accepted. Text that is nested more
+   * deeply cannot have come from a jsonb value, and would break consumers' parsers.
+   *
+   * <p>PostgreSQL limits the depth of a jsonb value, because its parser is recursive and runs out
+   * of stack. By default, that happens before 20,000 levels. Even with the highest {@code
+   * max_stack_depth} that a process with 8 MB of stack allows, it happens before 76,000 levels.
    */
   static final int MAX_DEPTH = 80_000;
 

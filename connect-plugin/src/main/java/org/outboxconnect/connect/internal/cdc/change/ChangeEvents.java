@@ -183,7 +183,8 @@ public final class ChangeEvents {
   }
 
   /**
-   * Returns a copy of an insert's record. The value of the copy has the schema {@code envelope}, which is a result of {@link #withOutboxColumns}.
+   * Returns a copy of an insert's record. The value of the copy has the schema {@code envelope},
+   * which is a result of {@link #withOutboxColumns}.
    */
   public static SourceRecord withEnvelope(SourceRecord insert, Schema envelope) {
     return insert.newRecord(

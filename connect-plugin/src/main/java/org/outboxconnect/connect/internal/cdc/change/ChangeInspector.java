@@ -38,7 +38,9 @@ public final class ChangeInspector implements EventInspector {
 
   /**
    * Finds the ID and aggregate type at the start of a logical decoding message, without parsing the
-   * rest. The task's {@code ChangeFilter} can convert such a message to a row, or leave the parsing to the SMT {@code OutboxMessage}. This pattern is needed only for a message that has not been converted.
+   * rest. The task's {@code ChangeFilter} can convert such a message to a row, or leave the parsing
+   * to the SMT {@code OutboxMessage}. This pattern is needed only for a message that has not been
+   * converted.
    */
   private static final Pattern MESSAGE_START =
       Pattern.compile("\\{\"id\":\"([^\"]*)\",\"aggregate_type\":\"([^\"]*)\"");
@@ -172,7 +174,9 @@ public final class ChangeInspector implements EventInspector {
    * own topic stores an envelope as its payload, and the envelope contains the topic and the real
    * value.
    *
-   * <p>This method takes the payload's format from a record header that {@link PayloadFormats#note} adds. Until that header has been added, the result is null even for a record that has an envelope.
+   * <p>This method takes the payload's format from a record header that {@link PayloadFormats#note}
+   * adds. Until that header has been added, the result is null even for a record that has an
+   * envelope.
    */
   @SuppressWarnings(
       "ReferenceEquality") // The cache compares records by identity, because equals costs more than
@@ -209,7 +213,11 @@ public final class ChangeInspector implements EventInspector {
   }
 
   /**
-   * Whether the record is a test event, which {@code outboxctl} writes to check delivery. The task skips a test event if the producer may be unable to write to the event's topic. A malformed logical decoding message must not be skipped, because it has to reach {@code OutboxGuard}, the SMT that validates events. So a malformed message never counts as a test event, even if it has the aggregate type of a test event.
+   * Whether the record is a test event, which {@code outboxctl} writes to check delivery. The task
+   * skips a test event if the producer may be unable to write to the event's topic. A malformed
+   * logical decoding message must not be skipped, because it has to reach {@code OutboxGuard}, the
+   * SMT that validates events. So a malformed message never counts as a test event, even if it has
+   * the aggregate type of a test event.
    */
   public static boolean isTestEvent(SourceRecord record) {
     return TopicNaming.TEST_TYPE.equals(text(record, "aggregate_type", 2))

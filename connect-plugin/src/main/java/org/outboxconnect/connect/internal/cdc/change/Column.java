@@ -6,9 +6,14 @@ import org.apache.kafka.connect.data.SchemaBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a column is required, and its default value. Debezium puts both into the column's Connect schema.
+ * Whether a column is required, and its default value. Debezium puts both into the column's Connect
+ * schema.
  *
- * <p>The relay can get an event from Debezium, from its own decoder of the WAL (the direct reader), or from a query of a table. The Connect schema must be the same in all three cases. A converter with schemas enabled writes the schema into each record, including the record's key, and the bytes of the key select the partition. Different schemas could therefore send the events of one aggregate to different partitions.
+ * <p>The relay can get an event from Debezium, from its own decoder of the WAL (the direct reader),
+ * or from a query of a table. The Connect schema must be the same in all three cases. A converter
+ * with schemas enabled writes the schema into each record, including the record's key, and the
+ * bytes of the key select the partition. Different schemas could therefore send the events of one
+ * aggregate to different partitions.
  *
  * @param defaultSql the default expression, as the catalog prints it
  */

@@ -4,7 +4,8 @@ import org.apache.kafka.connect.source.SourceRecord;
 
 /**
  * A flag, which is a row of the table {@code outbox_fallback}. A flag marks a row of an outbox
- * table as a fallback row. The insert of a fallback row may never arrive through a slot, so the relay must read the row from the outbox table.
+ * table as a fallback row. The insert of a fallback row may never arrive through a slot, so the
+ * relay must read the row from the outbox table.
  */
 public record Flag(Table table, long lsn, long position, String id) {
 
@@ -25,7 +26,9 @@ public record Flag(Table table, long lsn, long position, String id) {
   }
 
   /**
-   * The Kafka Connect record of a fallback row, together with the row's flag. The flag is deleted once Kafka has acknowledged the record, or once the relay has stored the event in {@code outbox_held} to send it later.
+   * The Kafka Connect record of a fallback row, together with the row's flag. The flag is deleted
+   * once Kafka has acknowledged the record, or once the relay has stored the event in {@code
+   * outbox_held} to send it later.
    */
   public static final class FlaggedRecord extends SourceRecord {
     public final Flag flag;

@@ -17,7 +17,17 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.internal.wal.MessageRow;
 
 /**
- * Adds internal headers, called notes, to each record before the SMTs get it. There are three notes: <ul> <li>The first says whether the event is binary or a tombstone (see {@link PayloadMarker}). <li>The second contains the event's CloudEvents attribute {@code source}. <li>The third says when the record's timestamp expires. It applies only to a record whose timestamp is the time at which the application sent it to the outbox. If that record is delivered after the expiry, it gets the current time instead, so that Kafka's retention does not delete it at once (see {@link SendTimes}). </ul>
+ * Adds internal headers, called notes, to each record before the SMTs get it. There are three
+ * notes:
+ *
+ * <ul>
+ *   <li>The first says whether the event is binary or a tombstone (see {@link PayloadMarker}).
+ *   <li>The second contains the event's CloudEvents attribute {@code source}.
+ *   <li>The third says when the record's timestamp expires. It applies only to a record whose
+ *       timestamp is the time at which the application sent it to the outbox. If that record is
+ *       delivered after the expiry, it gets the current time instead, so that Kafka's retention
+ *       does not delete it at once (see {@link SendTimes}).
+ * </ul>
  */
 public final class PayloadFormats {
 
@@ -73,7 +83,10 @@ public final class PayloadFormats {
   }
 
   /**
-   * Returns the event's column {@code headers}. The callers need that column only for a binary event or a tombstone. A logical decoding message is therefore parsed only if {@link #mayHaveMarker} finds that it may be such an event. For any other message, this method returns null.
+   * Returns the event's column {@code headers}. The callers need that column only for a binary
+   * event or a tombstone. A logical decoding message is therefore parsed only if {@link
+   * #mayHaveMarker} finds that it may be such an event. For any other message, this method returns
+   * null.
    */
   private static @Nullable String headersOf(SourceRecord record) {
     if (ChangeInspector.field(record.value(), "after") instanceof Struct row) {

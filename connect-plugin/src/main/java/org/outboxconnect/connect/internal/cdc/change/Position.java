@@ -10,14 +10,24 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
 /**
- * The position of a change in the slot's stream. A change is an inserted row or a logical decoding message.
+ * The position of a change in the slot's stream. A change is an inserted row or a logical decoding
+ * message.
  *
- * <p>A position is also a map, which serves as the Connect offset of the change's record. The map's entries are created only on demand, because Connect reads the offsets of only a few records. A number that is missing from an offset is read as 0.
+ * <p>A position is also a map, which serves as the Connect offset of the change's record. The map's
+ * entries are created only on demand, because Connect reads the offsets of only a few records. A
+ * number that is missing from an offset is read as 0.
  *
- * <p>The slot is read either by Debezium or by the direct reader, which decodes the WAL without Debezium. The offset has Debezium's format with a few more keys, so each reader can continue from the other reader's offset.
+ * <p>The slot is read either by Debezium or by the direct reader, which decodes the WAL without
+ * Debezium. The offset has Debezium's format with a few more keys, so each reader can continue from
+ * the other reader's offset.
  *
  * <p>An LSN alone does not identify a change, because several changes of a transaction can share an
- * LSN. A row's LSN is the start of its WAL record, and the rows that a {@code COPY} inserts can share one WAL record. A message's LSN is the end of its WAL record, which can also be the start of the next record. One LSN can therefore belong to several rows and to at most one message. PostgreSQL may decode that message before or after the rows, so a single counter cannot number them all. Instead, a position counts the rows of its LSN, and separately notes whether the message has been streamed.
+ * LSN. A row's LSN is the start of its WAL record, and the rows that a {@code COPY} inserts can
+ * share one WAL record. A message's LSN is the end of its WAL record, which can also be the start
+ * of the next record. One LSN can therefore belong to several rows and to at most one message.
+ * PostgreSQL may decode that message before or after the rows, so a single counter cannot number
+ * them all. Instead, a position counts the rows of its LSN, and separately notes whether the
+ * message has been streamed.
  */
 public final class Position extends AbstractMap<String, Object> {
 
@@ -201,7 +211,9 @@ public final class Position extends AbstractMap<String, Object> {
   }
 
   /**
-   * Whether this position is the same as the position {@code later}, or precedes that position in the same transaction. The relay uses this method to skip the changes that it has already delivered.
+   * Whether this position is the same as the position {@code later}, or precedes that position in
+   * the same transaction. The relay uses this method to skip the changes that it has already
+   * delivered.
    */
   public boolean isCoveredBy(Position later) {
     if (!isIn(later.transaction) || "BEGIN".equals(later.type)) {
@@ -209,7 +221,9 @@ public final class Position extends AbstractMap<String, Object> {
     } else if (lsn != later.lsn) {
       return lsn < later.lsn;
     } else if (MESSAGE.equals(type)) {
-      // This change is a message, and has the same LSN as "later". It is covered if "later" notes that the message of that LSN has been streamed. An offset that another release of this connector has written may lack that note. The message is then sent again as a duplicate.
+      // This change is a message, and has the same LSN as "later". It is covered if "later" notes
+      // that the message of that LSN has been streamed. An offset that another release of this
+      // connector has written may lack that note. The message is then sent again as a duplicate.
       return later.hasMessage;
     } else if (later.rows > 0 || later.hasMessage) {
       return rows <= later.rows;
@@ -226,9 +240,13 @@ public final class Position extends AbstractMap<String, Object> {
   }
 
   /**
-   * Notes in the offset the last event that the relay has stored in {@code outbox_held} instead of sending it. Call this method before Connect gets the record.
- *
- * <p>A session that resumes at this offset skips all earlier events in the slot, including those that were held. That is safe only if {@code outbox_held} still contains the held events, which a restore of the database can have removed. The note lets the session check that they are still there.
+   * Notes in the offset the last event that the relay has stored in {@code outbox_held} instead of
+   * sending it. Call this method before Connect gets the record.
+   *
+   * <p>A session that resumes at this offset skips all earlier events in the slot, including those
+   * that were held. That is safe only if {@code outbox_held} still contains the held events, which
+   * a restore of the database can have removed. The note lets the session check that they are still
+   * there.
    *
    * @param byInstallation the sequence number of the last held event, for each installation (a
    *     schema in which the outbox migrations ran)
@@ -275,9 +293,12 @@ public final class Position extends AbstractMap<String, Object> {
   }
 
   /**
-   * Hashes the position without creating the map's entries, because Connect hashes every record and its offset when exactly-once support is enabled.
- *
- * <p>Two equal positions have equal hashes. However, a map of another class with the same entries has a different hash, which breaks the contract of {@code Map}. That is harmless, because the task's records contain no such map.
+   * Hashes the position without creating the map's entries, because Connect hashes every record and
+   * its offset when exactly-once support is enabled.
+   *
+   * <p>Two equal positions have equal hashes. However, a map of another class with the same entries
+   * has a different hash, which breaks the contract of {@code Map}. That is harmless, because the
+   * task's records contain no such map.
    */
   @Override
   public int hashCode() {

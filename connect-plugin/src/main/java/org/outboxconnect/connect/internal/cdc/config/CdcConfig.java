@@ -290,7 +290,12 @@ public final class CdcConfig {
   }
 
   /**
-   * The maximum number of records in a batch. This limit, {@link #batchBytes} and {@link #idleWait} apply only to two ways of reading the slot. One is the direct reader ({@code reader=direct}), which decodes the WAL without Debezium. The other is the fast path ({@code fast.path.enabled}), which speeds Debezium up by using its internals. With either of them, the task does not wait for a batch to fill. It hands the batch to Connect as soon as the replication socket has no more data.
+   * The maximum number of records in a batch. This limit, {@link #batchBytes} and {@link #idleWait}
+   * apply only to two ways of reading the slot. One is the direct reader ({@code reader=direct}),
+   * which decodes the WAL without Debezium. The other is the fast path ({@code fast.path.enabled}),
+   * which speeds Debezium up by using its internals. With either of them, the task does not wait
+   * for a batch to fill. It hands the batch to Connect as soon as the replication socket has no
+   * more data.
    */
   public int batchRecords() {
     return Math.max(1_024, parsed.getInt(BATCH_RECORDS));
@@ -309,9 +314,14 @@ public final class CdcConfig {
   /**
    * Returns how old the relay's acknowledged time can become while the relay is healthy. The
    * acknowledged time is the commit time up to which Kafka has acknowledged every record, and each
-   * heartbeat stores it in the database. By default, writers store no safety copies until the acknowledged time is older than this.
- *
- * <p>Even a healthy relay lets the acknowledged time become two heartbeat intervals old, so the result includes two intervals. Suppose that the relay writes heartbeat A. The relay reads A back from the slot, and Kafka acknowledges the records up to A. One interval after A, heartbeat B stores A's commit time as the acknowledged time. That value stays in the database for a second interval, until heartbeat C replaces it.
+   * heartbeat stores it in the database. By default, writers store no safety copies until the
+   * acknowledged time is older than this.
+   *
+   * <p>Even a healthy relay lets the acknowledged time become two heartbeat intervals old, so the
+   * result includes two intervals. Suppose that the relay writes heartbeat A. The relay reads A
+   * back from the slot, and Kafka acknowledges the records up to A. One interval after A, heartbeat
+   * B stores A's commit time as the acknowledged time. That value stays in the database for a
+   * second interval, until heartbeat C replaces it.
    */
   public Duration healthyAge() {
     Duration age = heartbeatInterval().multipliedBy(2).plusSeconds(5);

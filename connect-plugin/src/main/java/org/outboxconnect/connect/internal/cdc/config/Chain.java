@@ -37,7 +37,11 @@ public final class Chain {
   }
 
   /**
-   * Whether the task has to pass logical decoding messages to the SMTs unconverted. The SMT {@code OutboxMessage} converts such a message to an outbox row. The task normally does that conversion itself, before the SMTs run, so that the message is parsed only once. The task must not do so if another SMT or a predicate comes before {@code OutboxMessage}, because that SMT or predicate would then see a row instead of the message.
+   * Whether the task has to pass logical decoding messages to the SMTs unconverted. The SMT {@code
+   * OutboxMessage} converts such a message to an outbox row. The task normally does that conversion
+   * itself, before the SMTs run, so that the message is parsed only once. The task must not do so
+   * if another SMT or a predicate comes before {@code OutboxMessage}, because that SMT or predicate
+   * would then see a row instead of the message.
    */
   public boolean needsRawMessages() {
     return readsMessages()

@@ -126,8 +126,11 @@ public final class OwnedSettings {
   /**
    * Finds the table and schema filters, such as {@code table.include.list}, that leave out an
    * existing outbox. Each such filter is reported as a problem.
- *
- * <p>The connector ignores all table and schema filters, and never passes them to Debezium, because a filter might leave out an outbox that is added later. A user whose filter leaves out an existing outbox would expect that outbox not to be relayed, but the connector would relay it anyway. The configuration is therefore rejected.
+   *
+   * <p>The connector ignores all table and schema filters, and never passes them to Debezium,
+   * because a filter might leave out an outbox that is added later. A user whose filter leaves out
+   * an existing outbox would expect that outbox not to be relayed, but the connector would relay it
+   * anyway. The configuration is therefore rejected.
    *
    * @param outboxes names of the form schema.table
    */

@@ -78,7 +78,9 @@ public record Problem(String key, String cause, String remedy) {
 
   /**
    * Explains a failed login of a connector that sets {@code database.connection.factory.class}.
-   * Debezium opens its connections through that factory. However, the connector also opens connections of its own, which do not use the factory. The setting therefore works only if the role can also log in without the factory.
+   * Debezium opens its connections through that factory. However, the connector also opens
+   * connections of its own, which do not use the factory. The setting therefore works only if the
+   * role can also log in without the factory.
    */
   private static Problem ofConnectionFactory(String cause, CdcConfig config) {
     boolean hasPassword = !config.given().getOrDefault(CdcConfig.PASSWORD, "").isEmpty();
@@ -113,7 +115,9 @@ public record Problem(String key, String cause, String remedy) {
   }
 
   /**
-   * Thrown when one of a task's checks finds a {@link Problem}. If the task fails with this exception, the class {@code RecoveryWatch} keeps running the same checks in the connector, and restarts the task once the problem is gone.
+   * Thrown when one of a task's checks finds a {@link Problem}. If the task fails with this
+   * exception, the class {@code RecoveryWatch} keeps running the same checks in the connector, and
+   * restarts the task once the problem is gone.
    */
   public static final class Blocked extends ConnectException {
     private static final long serialVersionUID = 1;

@@ -20,7 +20,9 @@ public record Remedies(ConnectorModel connector) {
   }
 
   /**
-   * Returns the advice that ends the error message about a record that Kafka has refused. The advice assumes that the task has sent the refused record alone, which means that no later record was in flight.
+   * Returns the advice that ends the error message about a record that Kafka has refused. The
+   * advice assumes that the task has sent the refused record alone, which means that no later
+   * record was in flight.
    */
   public String afterRefusal() {
     if (connector.parks()) {

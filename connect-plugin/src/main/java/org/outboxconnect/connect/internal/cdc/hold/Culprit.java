@@ -8,14 +8,21 @@ import org.outboxconnect.connect.internal.cdc.store.HeldStore;
  * The reason for parking an event that has caused a task to fail.
  *
  * @param reason the text that operators see
- * @param mayConcernTopic whether the cause may lie in the topic instead of the event. Once two events of one topic have been parked with this value set to true, the relay holds all events of that topic.
+ * @param mayConcernTopic whether the cause may lie in the topic instead of the event. Once two
+ *     events of one topic have been parked with this value set to true, the relay holds all events
+ *     of that topic.
  */
 public record Culprit(String reason, boolean mayConcernTopic) {
 
   /**
-   * The reason for parking an event that an SMT has dropped after a trial run. In a trial run, the task passes an event through a second instance of each SMT, without sending it (see {@code ChainProbe}).
- *
- * <p>Suppose that an SMT removes duplicates, and stores the event's ID during the trial run. When the task then really sends the event, the SMT finds the ID and drops the event. The event would be lost, so the relay parks it. The relay does not retry the event automatically, so an operator has to retry it.
+   * The reason for parking an event that an SMT has dropped after a trial run. In a trial run, the
+   * task passes an event through a second instance of each SMT, without sending it (see {@code
+   * ChainProbe}).
+   *
+   * <p>Suppose that an SMT removes duplicates, and stores the event's ID during the trial run. When
+   * the task then really sends the event, the SMT finds the ID and drops the event. The event would
+   * be lost, so the relay parks it. The relay does not retry the event automatically, so an
+   * operator has to retry it.
    */
   public static final Culprit DROPPED = new Culprit("dropped-after-probe", false);
 

@@ -5,18 +5,24 @@ import org.outboxconnect.connect.internal.cdc.store.HeldState;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.records.internal.guard.Violation;
 
-/** The decision whether an event is sent now or held. To hold an event is to store it in a table, from which the relay sends it later. */
+/**
+ * The decision whether an event is sent now or held. To hold an event is to store it in a table,
+ * from which the relay sends it later.
+ */
 sealed interface Decision {
 
   Send SEND = new Send();
 
   /**
-   * Holds an event that has to wait for another event, usually for an earlier event that is held. This decision is not logged, because its explanation is empty.
+   * Holds an event that has to wait for another event, usually for an earlier event that is held.
+   * This decision is not logged, because its explanation is empty.
    */
   Hold QUEUE = new Hold(new HeldStore.HoldReason(HeldState.QUEUED, null), "");
 
   /**
-   * Holds an event until its partition is available. This case has no {@link HeldState} of its own, because earlier releases would not recognize an additional state. The event is stored as {@code QUEUED}, with the reason {@code topic_unavailable}.
+   * Holds an event until its partition is available. This case has no {@link HeldState} of its own,
+   * because earlier releases would not recognize an additional state. The event is stored as {@code
+   * QUEUED}, with the reason {@code topic_unavailable}.
    */
   Hold AWAIT_PARTITION =
       new Hold(

@@ -26,7 +26,10 @@ import org.outboxconnect.connect.internal.cdc.store.Catalog;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
-/** Converts between a change event and the columns that {@code outbox_held} stores for it. A change event is a record in Debezium's format, which describes a row that was inserted into the outbox. */
+/**
+ * Converts between a change event and the columns that {@code outbox_held} stores for it. A change
+ * event is a record in Debezium's format, which describes a row that was inserted into the outbox.
+ */
 final class HeldColumns {
 
   private static final int MAX_CACHED = 1_000;
@@ -76,7 +79,9 @@ final class HeldColumns {
   }
 
   /**
-   * Rebuilds a change event from the columns that are stored in {@code outbox_held}. The event is not read from the slot, so it has no position in the slot's stream. Its record therefore gets {@code previous}, the position of the previous record, as its offset.
+   * Rebuilds a change event from the columns that are stored in {@code outbox_held}. The event is
+   * not read from the slot, so it has no position in the slot's stream. Its record therefore gets
+   * {@code previous}, the position of the previous record, as its offset.
    */
   SourceRecord change(String schema, String table, HeldStore.Columns row, Position previous)
       throws SQLException {

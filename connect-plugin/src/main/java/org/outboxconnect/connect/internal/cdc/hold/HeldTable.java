@@ -8,9 +8,13 @@ import java.util.stream.LongStream;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 
 /**
- * The held events of one installation, as the current database connection sees them. An <i>installation</i> is a database schema in which the outbox migrations have run. Only the task's thread may use this class.
+ * The held events of one installation, as the current database connection sees them. An
+ * <i>installation</i> is a database schema in which the outbox migrations have run. Only the task's
+ * thread may use this class.
  *
- * <p>A new event must wait if its aggregate already has held events, so the task has to check the aggregate of every new event. To avoid a query for most events, this class keeps a Bloom filter of the aggregates that have held events.
+ * <p>A new event must wait if its aggregate already has held events, so the task has to check the
+ * aggregate of every new event. To avoid a query for most events, this class keeps a Bloom filter
+ * of the aggregates that have held events.
  */
 final class HeldTable {
 

@@ -117,7 +117,11 @@ final class HeldTables {
 
   /**
    * Finds which of these events an operator has discarded, and returns the results by event ID.
-   * Call this method after {@link #heldAmong}. <p>Suppose that the order were reversed, and an operator discarded a held event between the two calls. This method would run too early to find the event as discarded, and {@code heldAmong} would run too late to find it as held.
+   * Call this method after {@link #heldAmong}.
+   *
+   * <p>Suppose that the order were reversed, and an operator discarded a held event between the two
+   * calls. This method would run too early to find the event as discarded, and {@code heldAmong}
+   * would run too late to find it as held.
    */
   Map<UUID, List<HeldStore.Discard>> discardsOf(List<Triage.@Nullable Event> events)
       throws SQLException {
@@ -148,7 +152,10 @@ final class HeldTables {
     return requireNonNull(byInstallation.get(installation)).table;
   }
 
-  /** Maps each installation that has ever held an event to the sequence number of its last held event. Sequence numbers give the order in which an installation's held events were stored. */
+  /**
+   * Maps each installation that has ever held an event to the sequence number of its last held
+   * event. Sequence numbers give the order in which an installation's held events were stored.
+   */
   Map<String, Long> lastSequences() {
     return byInstallation.entrySet().stream()
         .filter(entry -> entry.getValue().table.lastSequence > 0)

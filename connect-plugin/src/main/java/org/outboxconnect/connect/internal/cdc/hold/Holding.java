@@ -27,13 +27,31 @@ import org.slf4j.LoggerFactory;
  * slot. Stored events are sent later in a <i>pass</i>, in which {@link Release} reads the table
  * page by page. Only the task's thread may use this class.
  *
- * <p>To <i>release</i> a held event is to send it from the table. A record is <i>in flight</i> if it has been sent, but Kafka has not yet acknowledged it.
+ * <p>To <i>release</i> a held event is to send it from the table. A record is <i>in flight</i> if
+ * it has been sent, but Kafka has not yet acknowledged it.
  *
- * <p><b>Durability.</b> Suppose that event A is stored as held, and a later event B of another aggregate is sent. Once B's offset is confirmed, the slot advances past A too. A then exists only in the table, and a failover to a standby that lacks A's row would lose A. This class therefore returns B only after A's row has reached the database's standbys. A restore from a backup can still remove the row. To let a later session detect that loss, each offset also says how many events had been held.
+ * <p><b>Durability.</b> Suppose that event A is stored as held, and a later event B of another
+ * aggregate is sent. Once B's offset is confirmed, the slot advances past A too. A then exists only
+ * in the table, and a failover to a standby that lacks A's row would lose A. This class therefore
+ * returns B only after A's row has reached the database's standbys. A restore from a backup can
+ * still remove the row. To let a later session detect that loss, each offset also says how many
+ * events had been held.
  *
- * <p><b>Order.</b> After a crash, the table can have the wrong order for a while. Suppose that events 1 and 2 belong to one aggregate: <ol> <li>Event 1 is sent. While it is in flight, event 2 is stored as held. <li>The task crashes, so the slot delivers both events again in the next session. <li>Event 1 arrives. Its aggregate has a held event, so event 1 is stored too, behind event 2. The order is wrong. <li>Event 2 arrives. A redelivered event that is already stored moves to the end of the table, so the order is correct again. </ol>
+ * <p><b>Order.</b> After a crash, the table can have the wrong order for a while. Suppose that
+ * events 1 and 2 belong to one aggregate:
  *
- * <p>A release between steps 3 and 4 would send event 2 first. No event is therefore released until the session has <i>caught up</i>. A session has caught up when it has read everything that earlier sessions can have read from the slot.
+ * <ol>
+ *   <li>Event 1 is sent. While it is in flight, event 2 is stored as held.
+ *   <li>The task crashes, so the slot delivers both events again in the next session.
+ *   <li>Event 1 arrives. Its aggregate has a held event, so event 1 is stored too, behind event 2.
+ *       The order is wrong.
+ *   <li>Event 2 arrives. A redelivered event that is already stored moves to the end of the table,
+ *       so the order is correct again.
+ * </ol>
+ *
+ * <p>A release between steps 3 and 4 would send event 2 first. No event is therefore released until
+ * the session has <i>caught up</i>. A session has caught up when it has read everything that
+ * earlier sessions can have read from the slot.
  */
 public final class Holding {
 
@@ -70,7 +88,9 @@ public final class Holding {
   private record AwaitingStandbys(long storedLsn, Sorter.Sorted batch) implements State {}
 
   /**
-   * The rest of a batch waits until Kafka has acknowledged every earlier record. The {@link Sorter} has left these records unsorted, because storing the first of them while others are in flight could put a fallback row out of order.
+   * The rest of a batch waits until Kafka has acknowledged every earlier record. The {@link Sorter}
+   * has left these records unsorted, because storing the first of them while others are in flight
+   * could put a fallback row out of order.
    */
   private record AwaitingAcknowledgments(List<SourceRecord> unsorted) implements State {}
 
@@ -96,7 +116,11 @@ public final class Holding {
   private long standbyWarningNanos;
 
   /**
-   * Whether it is a pass's turn to send a page. The task alternates between polling the slot's stream and sending the pages of a pass. After each poll, the pass may send one page. The pass may then send further pages until its turn has lasted twice as long as the poll, or one second at most. A poll of an idle stream takes long, because it waits for changes. The pass therefore gets more time while the stream is idle.
+   * Whether it is a pass's turn to send a page. The task alternates between polling the slot's
+   * stream and sending the pages of a pass. After each poll, the pass may send one page. The pass
+   * may then send further pages until its turn has lasted twice as long as the poll, or one second
+   * at most. A poll of an idle stream takes long, because it waits for changes. The pass therefore
+   * gets more time while the stream is idle.
    */
   private boolean isPageDue;
 
@@ -182,7 +206,9 @@ public final class Holding {
     if (state instanceof PageUnsent page) {
       state = new Releasing(page.release);
     }
-    // Keep the previous receipt if this batch is empty. A page of held events may still be in flight, and only the page's own receipt shows which of its records are acknowledged. The receipt of an empty batch covers no additional record, so nothing is lost by ignoring it.
+    // Keep the previous receipt if this batch is empty. A page of held events may still be in
+    // flight, and only the page's own receipt shows which of its records are acknowledged. The
+    // receipt of an empty batch covers no additional record, so nothing is lost by ignoring it.
     if (!receipt.isEmpty()) {
       lastReceipt = receipt;
     }
@@ -264,7 +290,15 @@ public final class Holding {
   }
 
   /**
-   * Tells what it would mean to park a record that is in flight. <ul> <li>{@code REPEATED}: the event is parked already, and this record is an automatic retry of it. <li>{@code TEMPORARY}: the relay would retry the parked event automatically. <li>{@code FINAL}: only an operator could retry the parked event, because the outbox schema is too old for automatic retries. </ul>
+   * Tells what it would mean to park a record that is in flight.
+   *
+   * <ul>
+   *   <li>{@code REPEATED}: the event is parked already, and this record is an automatic retry of
+   *       it.
+   *   <li>{@code TEMPORARY}: the relay would retry the parked event automatically.
+   *   <li>{@code FINAL}: only an operator could retry the parked event, because the outbox schema
+   *       is too old for automatic retries.
+   * </ul>
    */
   public Observation.Parking parkingOf(SourceRecord record) {
     if (state instanceof Releasing releasing && releasing.release.isRetrying(record)) {

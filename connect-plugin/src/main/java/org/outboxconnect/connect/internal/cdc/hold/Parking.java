@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state that a task with {@code on.violation=park} keeps when it reconnects to the slot: the rules that
- * decide whether an event can be sent, the counters, and what has been logged.
+ * The state that a task with {@code on.violation=park} keeps when it reconnects to the slot: the
+ * rules that decide whether an event can be sent, the counters, and what has been logged.
  */
 public final class Parking {
 
@@ -32,7 +32,11 @@ public final class Parking {
     this.counters = counters;
   }
 
-  /** Logs that the task omits an event that the slot has redelivered. The event is omitted because an operator has discarded it, or because its retry has been delivered. Call it on the task's thread. */
+  /**
+   * Logs that the task omits an event that the slot has redelivered. The event is omitted because
+   * an operator has discarded it, or because its retry has been delivered. Call it on the task's
+   * thread.
+   */
   void reportOmitted(String eventId) {
     if (omitted++ < MAX_LOGGED) {
       LOG.info(
@@ -59,7 +63,11 @@ public final class Parking {
           eventId,
           topic,
           hold.explanation());
-      // An event for an unavailable partition is held in the state QUEUED, with the reason topic_unavailable. The view outbox_status looks for that reason, but only among the oldest QUEUED events, and only from schema version V26 on. The view could therefore miss the problem. To make sure that operators see it, also count a publish error, which the task later writes to the database.
+      // An event for an unavailable partition is held in the state QUEUED, with the reason
+      // topic_unavailable. The view outbox_status looks for that reason, but only among the oldest
+      // QUEUED events, and only from schema version V26 on. The view could therefore miss the
+      // problem. To make sure that operators see it, also count a publish error, which the task
+      // later writes to the database.
       if (hold.equals(Decision.AWAIT_PARTITION)) {
         delivery
             .reports()

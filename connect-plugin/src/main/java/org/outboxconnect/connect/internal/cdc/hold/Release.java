@@ -15,15 +15,17 @@ import org.outboxconnect.connect.internal.delivery.Receipt;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * Sends those events of a {@link HeldTable} that no longer have to wait. That table, {@code outbox_held}, stores the parked and held events of the CDC relay.
+ * Sends those events of a {@link HeldTable} that no longer have to wait. That table, {@code
+ * outbox_held}, stores the parked and held events of the CDC relay.
  *
- * <p>This class works in passes. A
- * <i>pass</i> reads the table once, in order, one page of rows at a time. A pass starts only when
- * something has changed, for example when an operator has retried an event. Waiting events
- * therefore cause no work in the meantime.
+ * <p>This class works in passes. A <i>pass</i> reads the table once, in order, one page of rows at
+ * a time. A pass starts only when something has changed, for example when an operator has retried
+ * an event. Waiting events therefore cause no work in the meantime.
  *
  * <p>Only one page at a time is <i>in flight</i>, that is, sent but not yet acknowledged by Kafka.
- * The rows of that page's sent events are deleted before anything else is read. If a row of an earlier page is still in the table, its event therefore could not be sent. The later events of that event's aggregate then have to wait too.
+ * The rows of that page's sent events are deleted before anything else is read. If a row of an
+ * earlier page is still in the table, its event therefore could not be sent. The later events of
+ * that event's aggregate then have to wait too.
  */
 final class Release {
 
@@ -42,7 +44,9 @@ final class Release {
   private final Retries retries;
 
   /**
-   * The state of the current pass. A {@code Session} is one connection to the slot. Each session begins with a pass, because the reasons for holding events may have disappeared before the session began.
+   * The state of the current pass. A {@code Session} is one connection to the slot. Each session
+   * begins with a pass, because the reasons for holding events may have disappeared before the
+   * session began.
    */
   private Pass pass = Pass.READING;
 
@@ -112,10 +116,15 @@ final class Release {
 
   /**
    * Protects the events of this page that an operator has retried from being dropped by an SMT.
- *
- * <p>Suppose that an event has caused an earlier task to fail. To diagnose the failure, that task may have <i>probed</i> the event, which means trying it on a copy of the SMTs. An SMT that removes duplicates may have recorded the event as seen during the probe. When an operator retries the event, that SMT could drop it as a duplicate.
- *
- * <p>This method therefore reports such events to {@code Delivery}, which supervises the task's sending. If an SMT drops a reported event, the task parks the event, so that the event is not lost.
+   *
+   * <p>Suppose that an event has caused an earlier task to fail. To diagnose the failure, that task
+   * may have <i>probed</i> the event, which means trying it on a copy of the SMTs. An SMT that
+   * removes duplicates may have recorded the event as seen during the probe. When an operator
+   * retries the event, that SMT could drop it as a duplicate.
+   *
+   * <p>This method therefore reports such events to {@code Delivery}, which supervises the task's
+   * sending. If an SMT drops a reported event, the task parks the event, so that the event is not
+   * lost.
    */
   private void noteRetried(List<Sent> page) throws SQLException {
     if (page.isEmpty() || !parking.delivery.hasForeignSmts()) {
@@ -129,7 +138,9 @@ final class Release {
   }
 
   /**
-   * Returns a parked event to retry automatically, if one is ready. An event is ready when it has passed a trial run on a copy of the SMTs. The returned event is in flight as a page of its own. Call this method between two passes.
+   * Returns a parked event to retry automatically, if one is ready. An event is ready when it has
+   * passed a trial run on a copy of the SMTs. The returned event is in flight as a page of its own.
+   * Call this method between two passes.
    */
   List<SourceRecord> nextRetry(Position offset) throws SQLException {
     inFlight = retries.next(offset).stream().toList();
@@ -177,7 +188,10 @@ final class Release {
       }
       parking.report(id, topic, hold);
     }
-    // The outbox's status can show an unavailable partition only if some row stores that as its reason for waiting. An event that was merely queued behind another event has no stored reason. If such events turn out to wait for an unavailable partition, store that reason in one row per topic.
+    // The outbox's status can show an unavailable partition only if some row stores that as its
+    // reason for waiting. An event that was merely queued behind another event has no stored
+    // reason. If such events turn out to wait for an unavailable partition, store that reason in
+    // one row per topic.
     boolean explainsTopic = hold.equals(Decision.AWAIT_PARTITION) && explainedTopics.add(topic);
     if (explainsTopic || hold.reason().state() != row.state() || !topic.equals(row.topic())) {
       updates.add(new HeldStore.Update(row.sequence(), topic, hold.reason()));
@@ -186,9 +200,14 @@ final class Release {
   }
 
   /**
-   * Decides whether to postpone an event from the session's first pass to a second pass. An event is postponed if it is suspected of having caused an earlier task to fail, and this task has not delivered any event yet.
- *
- * <p>If the event failed again at this point, the task could not tell whether this event is at fault, or whether every event would fail. The later events of other aggregates are therefore sent first. If those events are delivered and this event then fails again, the fault is known to lie in the event itself.
+   * Decides whether to postpone an event from the session's first pass to a second pass. An event
+   * is postponed if it is suspected of having caused an earlier task to fail, and this task has not
+   * delivered any event yet.
+   *
+   * <p>If the event failed again at this point, the task could not tell whether this event is at
+   * fault, or whether every event would fail. The later events of other aggregates are therefore
+   * sent first. If those events are delivered and this event then fails again, the fault is known
+   * to lie in the event itself.
    */
   private boolean defers(Triage.Event event) {
     boolean defers = isFirstPass && parking.delivery.isPremature(event.record());
@@ -197,9 +216,17 @@ final class Release {
   }
 
   /**
-   * Decides whether a held event can be sent. <p>If Kafka keeps refusing the records of a topic, all events of that topic wait behind one parked event. That rule could cause a deadlock. Suppose that event B was parked because it caused a task to fail, and that B's topic waits for B. The slot then redelivers A, an earlier event of the same aggregate, and A is stored ahead of B. B has to wait for A, to keep the aggregate's order. If A waited for B like the other events of the topic, neither event could ever be sent.
- *
- * <p>This method therefore ignores the rule for the events of an aggregate that has a parked event such as B.
+   * Decides whether a held event can be sent.
+   *
+   * <p>If Kafka keeps refusing the records of a topic, all events of that topic wait behind one
+   * parked event. That rule could cause a deadlock. Suppose that event B was parked because it
+   * caused a task to fail, and that B's topic waits for B. The slot then redelivers A, an earlier
+   * event of the same aggregate, and A is stored ahead of B. B has to wait for A, to keep the
+   * aggregate's order. If A waited for B like the other events of the topic, neither event could
+   * ever be sent.
+   *
+   * <p>This method therefore ignores the rule for the events of an aggregate that has a parked
+   * event such as B.
    */
   private Decision decide(Triage.Event event, HeldStore.Row row) {
     return retries.hasFailedEvent(row.aggregate())

@@ -17,9 +17,13 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  * Automatically retries the events in one {@code outbox_held} table that were parked because an SMT
  * or a converter failed.
  *
- * <p>A retry that fails can stop or block the Connect task, so each event is first <i>probed</i>. To probe an event means to run it through a copy of the SMTs and converters without sending it. This is unrelated to the CDC relay's test row, which is also called a probe. When an event has passed its probe, this class returns the event to {@link Release}, which sends it.
+ * <p>A retry that fails can stop or block the Connect task, so each event is first <i>probed</i>.
+ * To probe an event means to run it through a copy of the SMTs and converters without sending it.
+ * This is unrelated to the CDC relay's test row, which is also called a probe. When an event has
+ * passed its probe, this class returns the event to {@link Release}, which sends it.
  *
- * <p>An event stays parked until Kafka has acknowledged it, so the alert for parked events does not clear and fire again at each retry.
+ * <p>An event stays parked until Kafka has acknowledged it, so the alert for parked events does not
+ * clear and fire again at each retry.
  */
 final class Retries {
 
@@ -37,7 +41,10 @@ final class Retries {
   }
 
   /**
-   * Reloads the events that are parked after a failure. {@link Release} calls this method at the start of each <i>pass</i>, which is one reading of the whole table. The set of these events changes only when the task connects to the slot, or when an operator retries or discards an event. Each of those actions starts a pass, so one call per pass is enough.
+   * Reloads the events that are parked after a failure. {@link Release} calls this method at the
+   * start of each <i>pass</i>, which is one reading of the whole table. The set of these events
+   * changes only when the task connects to the slot, or when an operator retries or discards an
+   * event. Each of those actions starts a pass, so one call per pass is enough.
    */
   void reload() throws SQLException {
     if (!store.canRetry()) {
@@ -52,7 +59,9 @@ final class Retries {
   }
 
   /**
-   * Whether the aggregate has an event that was parked because it caused a task to fail. Such an event can make all events of its topic wait. {@link Release} exempts the events of this aggregate from that wait, because the parked event may itself be waiting for one of them.
+   * Whether the aggregate has an event that was parked because it caused a task to fail. Such an
+   * event can make all events of its topic wait. {@link Release} exempts the events of this
+   * aggregate from that wait, because the parked event may itself be waiting for one of them.
    */
   boolean hasFailedEvent(long aggregate) {
     return aggregates.contains(aggregate);

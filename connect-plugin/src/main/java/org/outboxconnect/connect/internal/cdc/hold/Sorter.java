@@ -16,13 +16,34 @@ import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
 /**
- * Divides a batch of records into those that can be sent and those that have to wait. It stores the waiting events in {@code outbox_held}, the table of held events. It omits an event that an operator has discarded. Such an event can appear in a batch because the slot can redeliver it after a restart.
+ * Divides a batch of records into those that can be sent and those that have to wait. It stores the
+ * waiting events in {@code outbox_held}, the table of held events. It omits an event that an
+ * operator has discarded. Such an event can appear in a batch because the slot can redeliver it
+ * after a restart.
  *
- * <p>An event is <i>in flight</i> if it has been sent, but Kafka has not yet acknowledged it. Storing one event while another is in flight can put the table in the wrong order. Suppose that event A and a later event B belong to one aggregate, and that both come through the slot: <ol> <li>A is sent. While A is in flight, B is stored in the table. <li>The task crashes, and the slot redelivers A. The aggregate has a held event, so A is stored too, behind B. The order is wrong. <li>The slot redelivers B. A redelivered event that is already stored moves to the end of the table, so the order is correct again; see {@link Holding}. </ol>
+ * <p>An event is <i>in flight</i> if it has been sent, but Kafka has not yet acknowledged it.
+ * Storing one event while another is in flight can put the table in the wrong order. Suppose that
+ * event A and a later event B belong to one aggregate, and that both come through the slot:
  *
- * <p>The correction in step 3 depends on redelivery by the slot. The slot does not redeliver a fallback row, so nothing could correct a wrong order that involves a fallback row. This class therefore follows two rules: <ul> <li>While a fallback row may be in flight, no event is stored. <li>While any record is in flight, no fallback row is stored. </ul>
+ * <ol>
+ *   <li>A is sent. While A is in flight, B is stored in the table.
+ *   <li>The task crashes, and the slot redelivers A. The aggregate has a held event, so A is stored
+ *       too, behind B. The order is wrong.
+ *   <li>The slot redelivers B. A redelivered event that is already stored moves to the end of the
+ *       table, so the order is correct again; see {@link Holding}.
+ * </ol>
  *
- * <p>If a rule forbids storing an event, that event and the rest of the batch are returned unsorted. The caller passes them in again when Kafka has acknowledged all earlier records.
+ * <p>The correction in step 3 depends on redelivery by the slot. The slot does not redeliver a
+ * fallback row, so nothing could correct a wrong order that involves a fallback row. This class
+ * therefore follows two rules:
+ *
+ * <ul>
+ *   <li>While a fallback row may be in flight, no event is stored.
+ *   <li>While any record is in flight, no fallback row is stored.
+ * </ul>
+ *
+ * <p>If a rule forbids storing an event, that event and the rest of the batch are returned
+ * unsorted. The caller passes them in again when Kafka has acknowledged all earlier records.
  */
 final class Sorter {
 
@@ -30,7 +51,8 @@ final class Sorter {
    * The parts of a batch.
    *
    * @param hasStored whether any event was stored
-   * @param storedFlags the flags of the fallback rows that were stored. A flag is the entry in {@code outbox_fallback} that marks an outbox row as a fallback row
+   * @param storedFlags the flags of the fallback rows that were stored. A flag is the entry in
+   *     {@code outbox_fallback} that marks an outbox row as a fallback row
    * @param unsorted the remaining records of the batch, which can be sorted only when all earlier
    *     records are acknowledged
    */
@@ -57,7 +79,9 @@ final class Sorter {
    * Divides a batch into its parts, and stores the events that have to wait as held events.
    *
    * @param isAllAcknowledged whether no earlier record is in flight
-   * @param isPassAhead whether the session is still catching up. A session is one connection to the slot. It has caught up when it has read everything that earlier sessions can have read, and only then does it begin to send held events
+   * @param isPassAhead whether the session is still catching up. A session is one connection to the
+   *     slot. It has caught up when it has read everything that earlier sessions can have read, and
+   *     only then does it begin to send held events
    */
   Sorted sort(List<SourceRecord> records, boolean isAllAcknowledged, boolean isPassAhead)
       throws SQLException {
@@ -67,7 +91,9 @@ final class Sorter {
     List<Triage.@Nullable Event> events = new ArrayList<>(records.size());
     records.forEach(record -> events.add(triage.eventOf(record)));
     Map<Long, HeldTable> heldAggregates = tables.heldAmong(events);
-    // Look for discarded events only until the session has caught up. An operator can discard only a held event, so a discarded event in this batch must be one that an earlier session has read and stored. Once this session has caught up, the slot redelivers no more of those events.
+    // Look for discarded events only until the session has caught up. An operator can discard only
+    // a held event, so a discarded event in this batch must be one that an earlier session has read
+    // and stored. Once this session has caught up, the slot redelivers no more of those events.
     Map<UUID, List<HeldStore.Discard>> discards =
         isPassAhead ? tables.discardsOf(events) : Map.of();
     Map<HeldTable, List<HeldStore.NewRow>> rows = new LinkedHashMap<>();
@@ -77,7 +103,12 @@ final class Sorter {
     for (; next < records.size(); next++) {
       SourceRecord record = records.get(next);
       Triage.Event event = events.get(next);
-      // An event also counts as discarded if an operator has corrected it, so that the original is never published. The corrected event is still in the table. When the slot redelivers the original, the corrected event must move to the end of the table, like any redelivered event. So omit a discarded event here only if its aggregate has no held events, which rules out that case. Otherwise, pass the event on to HeldStore.append. That method moves an event that is still in the table, and omits any other discarded event.
+      // An event also counts as discarded if an operator has corrected it, so that the original is
+      // never published. The corrected event is still in the table. When the slot redelivers the
+      // original, the corrected event must move to the end of the table, like any redelivered
+      // event. So omit a discarded event here only if its aggregate has no held events, which rules
+      // out that case. Otherwise, pass the event on to HeldStore.append. That method moves an event
+      // that is still in the table, and omits any other discarded event.
       if (event != null
           && isDiscarded(event, discards)
           && !heldAggregates.containsKey(event.aggregateHash())) {

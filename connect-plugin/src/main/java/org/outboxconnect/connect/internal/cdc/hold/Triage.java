@@ -44,8 +44,9 @@ public final class Triage {
    * event.
    *
    * @param record the record as the SMTs will receive it
-   * @param change the same record in the form of an insert into an outbox table. A logical decoding message is converted to that form if it is a valid event.
- * @param row the inserted row; null for a logical decoding message that is not a valid event
+   * @param change the same record in the form of an insert into an outbox table. A logical decoding
+   *     message is converted to that form if it is a valid event.
+   * @param row the inserted row; null for a logical decoding message that is not a valid event
    */
   record Event(SourceRecord record, SourceRecord change, @Nullable CapturedRow row) {
 
@@ -99,7 +100,10 @@ public final class Triage {
   private final OutboxTables tables = new OutboxTables();
   private final OutboxMessage<SourceRecord> messageToRow = new OutboxMessage<>();
 
-  /** The topics whose records Kafka has refused repeatedly. All events of such a topic wait behind one parked event, until that event is delivered or an operator discards it. */
+  /**
+   * The topics whose records Kafka has refused repeatedly. All events of such a topic wait behind
+   * one parked event, until that event is delivered or an operator discards it.
+   */
   private Set<String> parkedTopics = Set.of();
 
   public Triage(
@@ -164,7 +168,10 @@ public final class Triage {
   }
 
   /**
-   * Decides like {@link #decide}, but does not hold an event merely because its topic is in {@link #parkedTopics}. The events of such a topic wait for one parked event. Use this method for an event that may be that parked event, or an earlier event of the same aggregate. If these events waited for the topic too, none of the topic's events could ever be sent.
+   * Decides like {@link #decide}, but does not hold an event merely because its topic is in {@link
+   * #parkedTopics}. The events of such a topic wait for one parked event. Use this method for an
+   * event that may be that parked event, or an earlier event of the same aggregate. If these events
+   * waited for the topic too, none of the topic's events could ever be sent.
    */
   Decision decideDespiteHeldTopic(Event event) {
     if (event.row == null) {

@@ -62,7 +62,10 @@ public final class CdcConnection implements AutoCloseable {
   private volatile List<String> installations = List.of();
 
   /**
-   * Lets one thread at a time set {@code lock_timeout} and run its statements. The threads share the connection, but need different timeouts (see {@link #inTurn}). Without this Java lock, one thread could change the timeout before another thread's statements have run. The lock is fair, so that background work cannot starve the queries that new events wait for.
+   * Lets one thread at a time set {@code lock_timeout} and run its statements. The threads share
+   * the connection, but need different timeouts (see {@link #inTurn}). Without this Java lock, one
+   * thread could change the timeout before another thread's statements have run. The lock is fair,
+   * so that background work cannot starve the queries that new events wait for.
    */
   private final ReentrantLock turn = new ReentrantLock(true);
 
@@ -149,7 +152,9 @@ public final class CdcConnection implements AutoCloseable {
   }
 
   /**
-   * Returns the plain JDBC connection, for the helper classes that the connector shares with {@code outboxctl}. If a helper runs a statement that locks a table, call that helper inside {@link #inTurn}, which sets the lock timeout.
+   * Returns the plain JDBC connection, for the helper classes that the connector shares with {@code
+   * outboxctl}. If a helper runs a statement that locks a table, call that helper inside {@link
+   * #inTurn}, which sets the lock timeout.
    */
   Connection jdbc() {
     return connection;

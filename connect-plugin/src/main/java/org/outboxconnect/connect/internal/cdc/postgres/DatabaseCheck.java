@@ -173,9 +173,10 @@ public final class DatabaseCheck {
   }
 
   /**
-   * Finds the settings that conflict with the database's current state. For example, someone may deploy an outdated configuration file that turns parking off, although the slot has held events that only a connector with parking would send. This check runs only
-   * when Kafka Connect validates a configuration. A task does not run it, so that the task can
-   * always restart.
+   * Finds the settings that conflict with the database's current state. For example, someone may
+   * deploy an outdated configuration file that turns parking off, although the slot has held events
+   * that only a connector with parking would send. This check runs only when Kafka Connect
+   * validates a configuration. A task does not run it, so that the task can always restart.
    */
   public List<Problem> harmfulChanges(CdcConnection database, CdcConfig config)
       throws SQLException {

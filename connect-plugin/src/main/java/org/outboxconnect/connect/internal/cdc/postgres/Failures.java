@@ -8,7 +8,9 @@ import org.outboxconnect.contract.internal.Causes;
 import org.outboxconnect.postgresql.internal.Jdbc;
 
 /**
- * Classifies a failure by its chain of causes. The outermost exception is not a reliable guide. Debezium wraps the error of a lost connection in different exceptions, depending on when the connection is lost, and retries only some of those exceptions.
+ * Classifies a failure by its chain of causes. The outermost exception is not a reliable guide.
+ * Debezium wraps the error of a lost connection in different exceptions, depending on when the
+ * connection is lost, and retries only some of those exceptions.
  */
 public final class Failures {
 

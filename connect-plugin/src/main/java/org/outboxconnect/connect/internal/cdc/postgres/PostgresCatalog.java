@@ -39,7 +39,18 @@ final class PostgresCatalog implements Catalog {
       """;
 
   /**
-   * The two queries of {@link #isCopy}. The first query tests whether the transaction that inserted a row is still committing. The second query tests whether the row's table is only a copy of an outbox, such as a backup or an archive. A table is a copy if all of these conditions hold: <ul> <li>The publication includes the table only through {@code FOR ALL TABLES} or {@code FOR TABLES IN SCHEMA}. <li>No {@code outbox_registry} lists the table or its partition root. <li>The table has no generated write function {@code <table>_append}. The query also looks for that function under the table's name without a partition's date suffix, so that a detached partition of an outbox does not count as a copy. </ul>
+   * The two queries of {@link #isCopy}. The first query tests whether the transaction that inserted
+   * a row is still committing. The second query tests whether the row's table is only a copy of an
+   * outbox, such as a backup or an archive. A table is a copy if all of these conditions hold:
+   *
+   * <ul>
+   *   <li>The publication includes the table only through {@code FOR ALL TABLES} or {@code FOR
+   *       TABLES IN SCHEMA}.
+   *   <li>No {@code outbox_registry} lists the table or its partition root.
+   *   <li>The table has no generated write function {@code <table>_append}. The query also looks
+   *       for that function under the table's name without a partition's date suffix, so that a
+   *       detached partition of an outbox does not count as a copy.
+   * </ul>
    */
   private static final String COPY =
       """
@@ -121,8 +132,11 @@ final class PostgresCatalog implements Catalog {
 
   /**
    * Tests whether the table is only a copy of an outbox, such as a backup or an archive.
- *
- * <p>The method first waits briefly until the given transaction has finished committing, because the slot can stream a transaction before other sessions see its catalog changes. For example, on a server with a synchronous standby, those changes become visible only when the standby has confirmed the commit. If the wait times out, the table does not count as a copy.
+   *
+   * <p>The method first waits briefly until the given transaction has finished committing, because
+   * the slot can stream a transaction before other sessions see its catalog changes. For example,
+   * on a server with a synchronous standby, those changes become visible only when the standby has
+   * confirmed the commit. If the wait times out, the table does not count as a copy.
    */
   @Override
   public boolean isCopy(String schema, String table, long transactionId)

@@ -198,7 +198,10 @@ public final class PostgresCdcStore implements CdcStore {
 
   @Override
   public void onShutdown(Runnable action) {
-    // ServerWatch runs the action when the server shuts down, or when the slot is inactive although the reader had connected to it. The second argument says whether the reader has connected. The direct reader has always connected before this method is called. Debezium connects asynchronously, so it counts as connected only after the slot has been seen active.
+    // ServerWatch runs the action when the server shuts down, or when the slot is inactive although
+    // the reader had connected to it. The second argument says whether the reader has connected.
+    // The direct reader has always connected before this method is called. Debezium connects
+    // asynchronously, so it counts as connected only after the slot has been seen active.
     watch.start(database, () -> config.isDirect() || fallbackRows.hasSeenActiveSlot(), action);
   }
 

@@ -26,9 +26,11 @@ import org.outboxconnect.connect.internal.cdc.store.Moment;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
- * Reads fallback rows as change events. It finds the rows through their flags. A flag is a row of {@code outbox_fallback} that marks an outbox row as a fallback row.
+ * Reads fallback rows as change events. It finds the rows through their flags. A flag is a row of
+ * {@code outbox_fallback} that marks an outbox row as a fallback row.
  *
- * <p>An <i>installation</i> is a schema in which the outbox migrations ran. A database can have several installations, and each has its own table {@code outbox_fallback}.
+ * <p>An <i>installation</i> is a schema in which the outbox migrations ran. A database can have
+ * several installations, and each has its own table {@code outbox_fallback}.
  */
 final class PostgresFallbackStore implements FallbackStore {
 
@@ -36,9 +38,14 @@ final class PostgresFallbackStore implements FallbackStore {
 
   /**
    * Reads whether there may be flags, and the current {@link Moment}: the WAL's insert position,
-   * the server's time and a hash of the publication's tables. The result has no row if the slot is inactive. {@link #observe} replaces {@code %s} with the test for flags.
- *
- * <p>The test must see every flag that was committed before the returned LSN. The subquery in {@code FROM} therefore reads the LSN first, and the test runs afterwards. The statement takes its snapshot before it reads the LSN, so the snapshot can lack such a flag. That does no harm, because the test does not depend on the snapshot. It either reads the size of {@code outbox_fallback}, or calls a volatile function, which takes a new snapshot.
+   * the server's time and a hash of the publication's tables. The result has no row if the slot is
+   * inactive. {@link #observe} replaces {@code %s} with the test for flags.
+   *
+   * <p>The test must see every flag that was committed before the returned LSN. The subquery in
+   * {@code FROM} therefore reads the LSN first, and the test runs afterwards. The statement takes
+   * its snapshot before it reads the LSN, so the snapshot can lack such a flag. That does no harm,
+   * because the test does not depend on the snapshot. It either reads the size of {@code
+   * outbox_fallback}, or calls a volatile function, which takes a new snapshot.
    */
   private static final String OBSERVE =
       """
@@ -53,8 +60,10 @@ final class PostgresFallbackStore implements FallbackStore {
   private static final int BYTES_PER_PAGE = 4 << 20;
 
   /**
-   * Finds the first of the given rows that does not fit into a page. A page is a group of rows that the relay reads in one query. The statement adds up the sizes of the rows, and returns the number of the row at which the sum exceeds the page's byte limit. It measures
-   * each row's text instead of its stored size, because a stored value can be compressed.
+   * Finds the first of the given rows that does not fit into a page. A page is a group of rows that
+   * the relay reads in one query. The statement adds up the sizes of the rows, and returns the
+   * number of the row at which the sum exceeds the page's byte limit. It measures each row's text
+   * instead of its stored size, because a stored value can be compressed.
    */
   private static final String FIRST_ROW_BEYOND_PAGE =
       """
@@ -86,7 +95,10 @@ final class PostgresFallbackStore implements FallbackStore {
   private final Map<Definition, ChangeEvents.Table> tables = new HashMap<>();
 
   /**
-   * Whether {@link #observe} has ever found that the table {@code outbox_fallback} of any installation has a size above zero on disk. While this is false, {@link #observe} reads only the size of each such table. A table of size zero has no flag, and its size is cheaper to read than its rows.
+   * Whether {@link #observe} has ever found that the table {@code outbox_fallback} of any
+   * installation has a size above zero on disk. While this is false, {@link #observe} reads only
+   * the size of each such table. A table of size zero has no flag, and its size is cheaper to read
+   * than its rows.
    */
   private volatile boolean hasSeenFlagPages;
 

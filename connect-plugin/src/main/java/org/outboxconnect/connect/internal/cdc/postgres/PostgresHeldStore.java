@@ -35,7 +35,10 @@ record PostgresHeldStore(
   /**
    * A change to one held event, in the form that {@code outbox_cdc_held_outcomes} takes.
    *
-   * @param outcome what happened to the held event. The value {@code delivered} means that Kafka has acknowledged the event, so its row is deleted. The value {@code refused} means that the event has caused the task to fail, so the event is parked. Any other value is the lowercase name of the event's new {@link HeldState}
+   * @param outcome what happened to the held event. The value {@code delivered} means that Kafka
+   *     has acknowledged the event, so its row is deleted. The value {@code refused} means that the
+   *     event has caused the task to fail, so the event is parked. Any other value is the lowercase
+   *     name of the event's new {@link HeldState}
    */
   private record Outcome(long place, String outcome, String topic, @Nullable String reason) {}
 

@@ -27,11 +27,20 @@ import org.slf4j.LoggerFactory;
  * Checks that the rows of each outbox still arrive through the slot. Heartbeats cannot show that,
  * because they are inserted into a different table.
  *
- * <p>The check runs in rounds. Each round begins by sampling the sequence of each outbox, which shows how many rows were inserted. The round ends when a heartbeat that was written after those samples has been read from the slot.
+ * <p>The check runs in rounds. Each round begins by sampling the sequence of each outbox, which
+ * shows how many rows were inserted. The round ends when a heartbeat that was written after those
+ * samples has been read from the slot.
  *
- * <p>At the end of a round, two situations call for evidence that the slot still delivers an outbox's rows. In the first, the outbox's sequence has advanced by more than the number of rows that have arrived, so the slot may have skipped rows. In the second, housekeeping is waiting to mark the outbox's retained rows as published. Housekeeping marks those rows only after the relay has read a later row of the same outbox.
+ * <p>At the end of a round, two situations call for evidence that the slot still delivers an
+ * outbox's rows. In the first, the outbox's sequence has advanced by more than the number of rows
+ * that have arrived, so the slot may have skipped rows. In the second, housekeeping is waiting to
+ * mark the outbox's retained rows as published. Housekeeping marks those rows only after the relay
+ * has read a later row of the same outbox.
  *
- * <p>In both situations, any later row of the outbox that arrives through the slot is enough evidence. If no such row arrives, the relay inserts a test row, the <i>probe</i>, into the outbox. A probe that has not arrived by the end of the next round counts as lost. The relay then reports a possible gap, and writers store fallback rows until a probe arrives.
+ * <p>In both situations, any later row of the outbox that arrives through the slot is enough
+ * evidence. If no such row arrives, the relay inserts a test row, the <i>probe</i>, into the
+ * outbox. A probe that has not arrived by the end of the next round counts as lost. The relay then
+ * reports a possible gap, and writers store fallback rows until a probe arrives.
  *
  * <p>{@link #beginRound} and {@link #recordReads} may be called on other threads.
  */
@@ -212,7 +221,8 @@ final class PostgresProbes implements Probes {
     reads.probe = attempt.probe;
     if (attempt.refusal != null) {
       // The outbox cannot be probed, so assume that its rows have been read up to the LSN at which
-      // this round began. Otherwise, housekeeping would keep waiting for a later row, and would never mark the outbox's retained rows as published.
+      // this round began. Otherwise, housekeeping would keep waiting for a later row, and would
+      // never mark the outbox's retained rows as published.
       reads.lsn = Math.max(reads.lsn, sampledAtLsn);
       if (!reads.refusalLogged) {
         LOG.warn(

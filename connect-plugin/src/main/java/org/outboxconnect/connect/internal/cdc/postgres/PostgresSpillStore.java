@@ -36,9 +36,13 @@ record PostgresSpillStore(CdcConnection database, String slot, String session, S
       """;
 
   /**
-   * Records in the database whether {@code outboxctl spill} may be used on the slot. An <i>installation</i> is a schema in which the outbox migrations ran. If the slot serves several installations, this method records the answer in each of them.
+   * Records in the database whether {@code outboxctl spill} may be used on the slot. An
+   * <i>installation</i> is a schema in which the outbox migrations ran. If the slot serves several
+   * installations, this method records the answer in each of them.
    *
-   * @param session the ID of a {@code Session}, which is one connection to the slot. Only one session at a time may read the spilled changes, and this call makes the given session that reader. Null keeps the current reader
+   * @param session the ID of a {@code Session}, which is one connection to the slot. Only one
+   *     session at a time may read the spilled changes, and this call makes the given session that
+   *     reader. Null keeps the current reader
    * @return the object that reads the slot's spilled changes, or empty if the outbox schema is
    *     older than version V19
    */

@@ -18,7 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores an invalid event in the database if the event does not fit into its quarantine record. The SMT {@code OutboxGuard} turns an invalid event into a record for the quarantine topic. If that record has to omit a part of the event, the SMT first calls this class, so that the complete event is not lost.
+ * Stores an invalid event in the database if the event does not fit into its quarantine record. The
+ * SMT {@code OutboxGuard} turns an invalid event into a record for the quarantine topic. If that
+ * record has to omit a part of the event, the SMT first calls this class, so that the complete
+ * event is not lost.
  */
 public final class QuarantinedEvents {
 

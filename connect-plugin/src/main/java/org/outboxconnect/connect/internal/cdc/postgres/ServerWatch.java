@@ -11,10 +11,17 @@ import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
 import org.outboxconnect.contract.internal.Daemons;
 
 /**
- * Closes the task's replication stream when the PostgreSQL server shuts down. A shutdown ends ordinary connections at once, but then waits for each replication stream until its client has either confirmed all WAL or disconnected. Connect does not poll the task while the connector is paused or Kafka is unavailable. Nobody reads the stream during that time, so the open stream would block the shutdown. This class therefore queries the slot every 5 seconds, on its own thread and over an ordinary connection, and closes the stream if that query fails.
+ * Closes the task's replication stream when the PostgreSQL server shuts down. A shutdown ends
+ * ordinary connections at once, but then waits for each replication stream until its client has
+ * either confirmed all WAL or disconnected. Connect does not poll the task while the connector is
+ * paused or Kafka is unavailable. Nobody reads the stream during that time, so the open stream
+ * would block the shutdown. This class therefore queries the slot every 5 seconds, on its own
+ * thread and over an ordinary connection, and closes the stream if that query fails.
  *
  * <p>This class also closes a stream that the server has terminated after {@code
- * wal_sender_timeout}. The query then shows that the slot has become inactive. The code that reads the stream cannot always detect the termination itself: if the network has dropped the connection silently, the connection merely looks idle.
+ * wal_sender_timeout}. The query then shows that the slot has become inactive. The code that reads
+ * the stream cannot always detect the termination itself: if the network has dropped the connection
+ * silently, the connection merely looks idle.
  *
  * <p>In all other cases the stream stays open, even while Connect does not poll. Closing it would
  * make the slot inactive, and PostgreSQL invalidates an inactive slot after {@code

@@ -28,9 +28,14 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.internal.wal.MessageRow;
 
 /**
- * Decides for each change from the slot whether the connector's chain of SMTs gets a record, and in which form. A change is a row of a table or a logical decoding message.
+ * Decides for each change from the slot whether the connector's chain of SMTs gets a record, and in
+ * which form. A change is a row of a table or a logical decoding message.
  *
- * <p>Every slot receives every logical decoding message of the database, so this class has to select the messages that belong to this connector. A message's prefix names its outbox. For each prefix, the database supplies a <i>deadline</i>, which is the latest commit time at which a message still counts as an event for this connector. The deadline is infinite while the outbox's relay is registered as reading messages.
+ * <p>Every slot receives every logical decoding message of the database, so this class has to
+ * select the messages that belong to this connector. A message's prefix names its outbox. For each
+ * prefix, the database supplies a <i>deadline</i>, which is the latest commit time at which a
+ * message still counts as an event for this connector. The deadline is infinite while the outbox's
+ * relay is registered as reading messages.
  */
 final class ChangeFilter {
 
@@ -44,10 +49,14 @@ final class ChangeFilter {
   }
 
   /**
-   * The cached classification of a table's changes. The key of the cache is the Connect schema of a change's value, which stays the same until the table's definition changes.
+   * The cached classification of a table's changes. The key of the cache is the Connect schema of a
+   * change's value, which stays the same until the table's definition changes.
    *
    * @param envelope the Connect schema of the value in the records that the SMTs get
-   * @param copyIn 0, unless the table is merely a copy of an outbox, such as a backup or an archive. For a copy, this is the ID of the transaction whose change was classified. The next transaction's change is classified again, because a copy can become an outbox without a change to its Connect schema
+   * @param copyIn 0, unless the table is merely a copy of an outbox, such as a backup or an
+   *     archive. For a copy, this is the ID of the transaction whose change was classified. The
+   *     next transaction's change is classified again, because a copy can become an outbox without
+   *     a change to its Connect schema
    */
   private record Verdict(Kind kind, Schema envelope, long copyIn) {}
 
@@ -55,7 +64,9 @@ final class ChangeFilter {
    * The cached deadline for the logical decoding messages with one prefix.
    *
    * @param untilMicros the deadline. A message that was committed later is not delivered
-   * @param knownAtLsn an LSN that the server had reached before the deadline was read. The deadline is up to date for the messages before this LSN. If any other message misses the deadline, the deadline is read again, because it may have been extended
+   * @param knownAtLsn an LSN that the server had reached before the deadline was read. The deadline
+   *     is up to date for the messages before this LSN. If any other message misses the deadline,
+   *     the deadline is read again, because it may have been extended
    */
   private record MessageWindow(double untilMicros, long knownAtLsn) {}
 
@@ -167,7 +178,10 @@ final class ChangeFilter {
 
   private double messagesUntil(String prefix) throws SQLException {
     double until = catalog.messagesUntilMicros(prefix);
-    // The deadline is negative only if the prefix names another relay's table, whose messages are never delivered. For any other prefix, ignore the deadline if the connector has the SMT OutboxMessage, which turns messages into rows. Even a message whose prefix names no table is then passed to the SMTs, where OutboxGuard decides what happens to it.
+    // The deadline is negative only if the prefix names another relay's table, whose messages are
+    // never delivered. For any other prefix, ignore the deadline if the connector has the SMT
+    // OutboxMessage, which turns messages into rows. Even a message whose prefix names no table is
+    // then passed to the SMTs, where OutboxGuard decides what happens to it.
     return chainReadsMessages && until >= 0 ? Double.POSITIVE_INFINITY : until;
   }
 }

@@ -27,9 +27,14 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  * Merges fallback rows into the stream of changes. Each fallback row has a flag, which is its entry
  * in {@code outbox_fallback}.
  *
- * <p>A fallback row is <i>due</i> before a change if the row was written before that change. The row has to be sent first, so that the events of its aggregate stay in order.
+ * <p>A fallback row is <i>due</i> before a change if the row was written before that change. The
+ * row has to be sent first, so that the events of its aggregate stay in order.
  *
- * <p>This class finds the due rows by querying the flags, but it does not need a query for each change. Suppose that event A is a fallback row, and that a later event B of the same aggregate comes through the slot. B is written only after A has committed. Any query that starts after B was written therefore sees A's flag. So one query is enough for all changes that are in the slot when the query starts.
+ * <p>This class finds the due rows by querying the flags, but it does not need a query for each
+ * change. Suppose that event A is a fallback row, and that a later event B of the same aggregate
+ * comes through the slot. B is written only after A has committed. Any query that starts after B
+ * was written therefore sees A's flag. So one query is enough for all changes that are in the slot
+ * when the query starts.
  */
 public final class FallbackRows {
 
@@ -64,7 +69,10 @@ public final class FallbackRows {
   /** Whether any fallback row must be sent before this change. */
   boolean areDueBefore(Position change) throws SQLException {
     long lsn = change.lsn();
-    // The change's own transaction may have written flags too. If that transaction has committed since the last query, the query could not see those flags, so query again. If such a flag is overlooked, the only harm is a duplicate: the flagged event is sent from the slot, and later again from the table.
+    // The change's own transaction may have written flags too. If that transaction has committed
+    // since the last query, the query could not see those flags, so query again. If such a flag is
+    // overlooked, the only harm is a duplicate: the flagged event is sent from the slot, and later
+    // again from the table.
     boolean committedSinceQuery =
         change.commitMicros() >= queriedAt.micros()
             && change.transactionId() != queriedForTransaction;
@@ -107,7 +115,8 @@ public final class FallbackRows {
   }
 
   /**
-   * Returns some of the due rows, or none while too many rows are in flight. A row is in flight from the time this method returns it until {@link #deleteDelivered} deletes it.
+   * Returns some of the due rows, or none while too many rows are in flight. A row is in flight
+   * from the time this method returns it until {@link #deleteDelivered} deletes it.
    */
   List<SourceRecord> take(long beforeLsn, Position position)
       throws SQLException, InterruptedException {
@@ -143,7 +152,9 @@ public final class FallbackRows {
   }
 
   /**
-   * Prevents sending a fallback row both from its table and from the slot. The insert of a fallback row also arrives through the slot if the row's transaction committed after the slot was created.
+   * Prevents sending a fallback row both from its table and from the slot. The insert of a fallback
+   * row also arrives through the slot if the row's transaction committed after the slot was
+   * created.
    *
    * @return null if the event was already sent from the table, and otherwise the event. If the
    *     event is a fallback row that is still waiting, the returned record carries the row's flag.

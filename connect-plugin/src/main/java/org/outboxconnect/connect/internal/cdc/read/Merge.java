@@ -62,7 +62,9 @@ public final class Merge {
     this.probes = store.probes();
     this.origin = origin;
     this.delivered = delivered;
-    // The initial position comes from an earlier session, which may have read from another server. That position must therefore never be confirmed to the slot. The relay confirms only positions that carry the current session's ID, so give this position an empty session ID.
+    // The initial position comes from an earlier session, which may have read from another server.
+    // That position must therefore never be confirmed to the slot. The relay confirms only
+    // positions that carry the current session's ID, so give this position an empty session ID.
     this.previous = delivered.from(new Position.Origin(origin.source(), "", 0));
   }
 
@@ -92,9 +94,12 @@ public final class Merge {
   }
 
   /**
-   * Passes a receipt to the stream. A {@link Receipt} shows when Kafka has acknowledged a batch of records. Call this method when every record that {@link #next} has returned is either covered by the receipt or stored as a held event.
- *
- * <p>The stream takes a receipt to cover its whole last poll. This method therefore does nothing while changes of that poll are still waiting in this object.
+   * Passes a receipt to the stream. A {@link Receipt} shows when Kafka has acknowledged a batch of
+   * records. Call this method when every record that {@link #next} has returned is either covered
+   * by the receipt or stored as a held event.
+   *
+   * <p>The stream takes a receipt to cover its whole last poll. This method therefore does nothing
+   * while changes of that poll are still waiting in this object.
    */
   public void sent(Receipt receipt) {
     if (changes.isEmpty()) {
@@ -104,7 +109,9 @@ public final class Merge {
 
   /**
    * Returns the position of the previous record, as the offset for a record that has no position of
-   * its own. Once Connect has committed that offset, a restarted task assumes that the relay has dealt with all changes up to the position. So use it only when every record so far has been passed on for sending or stored as a held event.
+   * its own. Once Connect has committed that offset, a restarted task assumes that the relay has
+   * dealt with all changes up to the position. So use it only when every record so far has been
+   * passed on for sending or stored as a held event.
    */
   public Position previous() {
     return previous;
@@ -142,7 +149,9 @@ public final class Merge {
   }
 
   /**
-   * Creates a heartbeat record whose offset lets the slot advance to the LSN at which the heartbeat's row was inserted. The heartbeat's transaction commits after that LSN, so the slot does not advance past that transaction.
+   * Creates a heartbeat record whose offset lets the slot advance to the LSN at which the
+   * heartbeat's row was inserted. The heartbeat's transaction commits after that LSN, so the slot
+   * does not advance past that transaction.
    */
   private SourceRecord heartbeat(Position position) {
     probes.noteHeartbeat(position);

@@ -8,9 +8,12 @@ import org.outboxconnect.connect.internal.cdc.change.Flag;
 import org.outboxconnect.connect.internal.delivery.Receipt;
 
 /**
- * Remembers which fallback rows a task has processed, until those rows and their flags can be deleted. A flag is a row's entry in {@code outbox_fallback}. The task either sends the row's event to Kafka, or stores it in {@code outbox_held} as a held event, to be sent later.
+ * Remembers which fallback rows a task has processed, until those rows and their flags can be
+ * deleted. A flag is a row's entry in {@code outbox_fallback}. The task either sends the row's
+ * event to Kafka, or stores it in {@code outbox_held} as a held event, to be sent later.
  *
- * <p>A {@code Session} is one connection to the slot. Kafka's acknowledgment of an event can arrive after the session has failed, so this object is kept from one session to the next.
+ * <p>A {@code Session} is one connection to the slot. Kafka's acknowledgment of an event can arrive
+ * after the session has failed, so this object is kept from one session to the next.
  */
 public final class SentFlags {
 
@@ -25,7 +28,9 @@ public final class SentFlags {
   }
 
   /**
-   * Adds the flag of a row whose event has been stored as a held event. The row can be deleted from then on, so call this method only when the held event has reached the database's standbys and would survive a failover.
+   * Adds the flag of a row whose event has been stored as a held event. The row can be deleted from
+   * then on, so call this method only when the held event has reached the database's standbys and
+   * would survive a failover.
    */
   public void addHeld(Flag flag) {
     held.add(flag);

@@ -10,7 +10,8 @@ import org.outboxconnect.connect.internal.cdc.store.SpillStore;
 
 /**
  * The changes that {@code outboxctl spill} has moved out of the slot. They are older than the
- * changes that are still in the slot. As in the slot, changes are removed only in order, oldest first.
+ * changes that are still in the slot. As in the slot, changes are removed only in order, oldest
+ * first.
  *
  * <p>A <i>session</i> is one connection of the relay to the slot (the class {@code Session}).
  */
@@ -24,9 +25,14 @@ public final class SpillTable {
   }
 
   /**
-   * Returns the position up to which changes have already been delivered and can be skipped. Like {@link Slot#resume}, this method starts from {@code stored}, the offset that Connect has stored, but it considers the spilled changes as well as the slot.
- *
- * <p>Unless the offset is {@linkplain #isOffsetStale stale}, {@link Slot#resume} decides. Otherwise, this method uses {@code sent} or {@code stored} only if that position lies in a spilled transaction. It then deletes the spilled changes before that transaction, because they have been delivered.
+   * Returns the position up to which changes have already been delivered and can be skipped. Like
+   * {@link Slot#resume}, this method starts from {@code stored}, the offset that Connect has
+   * stored, but it considers the spilled changes as well as the slot.
+   *
+   * <p>Unless the offset is {@linkplain #isOffsetStale stale}, {@link Slot#resume} decides.
+   * Otherwise, this method uses {@code sent} or {@code stored} only if that position lies in a
+   * spilled transaction. It then deletes the spilled changes before that transaction, because they
+   * have been delivered.
    *
    * @param sent the position of the last record of this task that Kafka has acknowledged
    */
@@ -40,12 +46,20 @@ public final class SpillTable {
     } else if (stored.isFrom(config) && deleteBefore(stored)) {
       return stored;
     }
-    // Nothing proves that the spilled changes were sent, even if the stale offset points at a later change in the slot. The spilled changes must therefore be read again. Use no offset, so that the later changes in the slot are read again too, because skipping those could reorder held events. Suppose that event A is spilled, that the later event B is in the slot, and that the relay already holds both. A held event moves to the end of the held events when it is read again. If only A were read again, A would end up behind B.
+    // Nothing proves that the spilled changes were sent, even if the stale offset points at a later
+    // change in the slot. The spilled changes must therefore be read again. Use no offset, so that
+    // the later changes in the slot are read again too, because skipping those could reorder held
+    // events. Suppose that event A is spilled, that the later event B is in the slot, and that the
+    // relay already holds both. A held event moves to the end of the held events when it is read
+    // again. If only A were read again, A would end up behind B.
     return Position.NONE;
   }
 
   /**
-   * Whether Connect's stored offset is <i>stale</i>, which means that it does not prove that the spilled changes were sent. If spilled changes are waiting when a session begins, the database records the offset that Connect has stored at that time. The offset is stale for as long as it equals the recorded one, also in later sessions.
+   * Whether Connect's stored offset is <i>stale</i>, which means that it does not prove that the
+   * spilled changes were sent. If spilled changes are waiting when a session begins, the database
+   * records the offset that Connect has stored at that time. The offset is stale for as long as it
+   * equals the recorded one, also in later sessions.
    */
   public boolean isOffsetStale() {
     return store.state().isOffsetStale();

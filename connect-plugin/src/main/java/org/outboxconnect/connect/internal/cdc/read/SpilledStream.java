@@ -23,9 +23,21 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  * come from one stream, the spilled changes are filtered, merged with fallback rows and parked like
  * all other changes.
  *
- * <p>The stream works in three steps: <ol> <li>It waits for the first changes from the slot, and keeps them for step 3. Those changes prove that the relay is using the slot, so {@code outboxctl spill} cannot move any more changes out of the slot. <li>It returns the spilled changes in pages. It deletes a page from the table when the page's {@link Receipt} shows that Kafka has acknowledged it. <li>Once the last spilled change has been deleted, it returns the slot's changes. </ol>
+ * <p>The stream works in three steps:
  *
- * <p>Step 3 waits for the deletion in order to preserve the order of events. Suppose that A is a spilled change, and that B is a later change from the slot. If B were sent while A was still in the table, a reconnect could make the task send A again without repeating B. The duplicate of A would then be the last of the two in Kafka.
+ * <ol>
+ *   <li>It waits for the first changes from the slot, and keeps them for step 3. Those changes
+ *       prove that the relay is using the slot, so {@code outboxctl spill} cannot move any more
+ *       changes out of the slot.
+ *   <li>It returns the spilled changes in pages. It deletes a page from the table when the page's
+ *       {@link Receipt} shows that Kafka has acknowledged it.
+ *   <li>Once the last spilled change has been deleted, it returns the slot's changes.
+ * </ol>
+ *
+ * <p>Step 3 waits for the deletion in order to preserve the order of events. Suppose that A is a
+ * spilled change, and that B is a later change from the slot. If B were sent while A was still in
+ * the table, a reconnect could make the task send A again without repeating B. The duplicate of A
+ * would then be the last of the two in Kafka.
  */
 public final class SpilledStream implements ChangeStream {
 

@@ -29,8 +29,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the slot by running an instance of Debezium's source task. The task starts when this stream is created, and stops when this stream is closed. Debezium's classes are loaded by name, so that this plugin works with whichever
- * Debezium version is in its plugin folder, and can be loaded even if Debezium is missing.
+ * Reads the slot by running an instance of Debezium's source task. The task starts when this stream
+ * is created, and stops when this stream is closed. Debezium's classes are loaded by name, so that
+ * this plugin works with whichever Debezium version is in its plugin folder, and can be loaded even
+ * if Debezium is missing.
  */
 public final class DebeziumStream implements ChangeStream {
 
@@ -209,7 +211,9 @@ public final class DebeziumStream implements ChangeStream {
   }
 
   /**
-   * Stops Debezium's task, and closes the task's sockets if the stop takes too long. A stopping task waits for an answer from PostgreSQL. If the connection has been dropped silently, that answer never comes, and closing the sockets ends the wait.
+   * Stops Debezium's task, and closes the task's sockets if the stop takes too long. A stopping
+   * task waits for an answer from PostgreSQL. If the connection has been dropped silently, that
+   * answer never comes, and closing the sockets ends the wait.
    */
   @Override
   public void close() {

@@ -125,7 +125,9 @@ public final class DirectStream implements ChangeStream {
         .withSlotOption("proto_version", 1)
         .withSlotOption("publication_names", config.publication())
         .withSlotOption("messages", true)
-        // The driver also uses this interval as the socket's timeout, which must not expire in the middle of a message (see start). The interval is therefore very long, and this class sends the status updates from its own timer instead.
+        // The driver also uses this interval as the socket's timeout, which must not expire in the
+        // middle of a message (see start). The interval is therefore very long, and this class
+        // sends the status updates from its own timer instead.
         .withStatusInterval(24, TimeUnit.HOURS)
         // With automatic flushing, the driver would confirm positions whose events Kafka has not
         // acknowledged.
@@ -135,8 +137,10 @@ public final class DirectStream implements ChangeStream {
 
   /**
    * Runs a call of the driver, and aborts the connection if the call takes too long.
- *
- * <p>This method also ends a read that is stuck in the middle of a message, although reads do not run through it. The stuck read holds the driver's lock, so the next status update blocks. Status updates do run through this method, which then aborts the connection.
+   *
+   * <p>This method also ends a read that is stuck in the middle of a message, although reads do not
+   * run through it. The stuck read holds the driver's lock, so the next status update blocks.
+   * Status updates do run through this method, which then aborts the connection.
    */
   private <T> T watched(CdcConnection.Work<T> call) throws SQLException {
     Future<?> abort = timer.schedule(this::abort, MAX_SILENCE.toMillis(), TimeUnit.MILLISECONDS);

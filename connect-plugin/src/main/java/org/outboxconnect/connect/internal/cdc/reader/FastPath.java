@@ -10,7 +10,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether a task uses the fast path. The <i>fast path</i> consists of the classes of the package {@code fast}, which speed Debezium up by using Debezium's internals. This class loads those classes by name, so that they are never linked against a Debezium version other than the tested version.
+ * Decides whether a task uses the fast path. The <i>fast path</i> consists of the classes of the
+ * package {@code fast}, which speed Debezium up by using Debezium's internals. This class loads
+ * those classes by name, so that they are never linked against a Debezium version other than the
+ * tested version.
  */
 public final class FastPath {
 

@@ -72,9 +72,13 @@ final class UnrelatedTables {
   }
 
   /**
-   * Throws if a table that the relay needs has a name that is on Debezium's exclude list. That can happen if the table was added to the publication after the list was made. Debezium then skips the table's changes.
- *
- * <p>The skipped changes are not lost. The relay calls this method before it hands any later change to Connect, so the slot has not advanced past them. The exception makes the task reconnect with a new exclude list, and the slot then delivers the skipped changes again.
+   * Throws if a table that the relay needs has a name that is on Debezium's exclude list. That can
+   * happen if the table was added to the publication after the list was made. Debezium then skips
+   * the table's changes.
+   *
+   * <p>The skipped changes are not lost. The relay calls this method before it hands any later
+   * change to Connect, so the slot has not advanced past them. The exception makes the task
+   * reconnect with a new exclude list, and the slot then delivers the skipped changes again.
    */
   void verify(Moment moment) throws SQLException {
     if (publishesAllTables

@@ -22,7 +22,9 @@ final class Versions {
                   + " [Hint: upgrade Debezium, or use the polling relay]")
               .formatted(debezium));
     }
-    // When the JDBC driver 42.7 receives a keepalive message, it confirms that message's LSN to the slot. That LSN can lie beyond events that Kafka has not acknowledged, so a crash could lose those events. Debezium turns this behaviour off only from version 3.2 on.
+    // When the JDBC driver 42.7 receives a keepalive message, it confirms that message's LSN to the
+    // slot. That LSN can lie beyond events that Kafka has not acknowledged, so a crash could lose
+    // those events. Debezium turns this behaviour off only from version 3.2 on.
     if (isBefore(debezium, 3, 2) && !isBefore(driver, 42, 7)) {
       throw new ConnectException(
           ("With Debezium %s, PostgreSQL driver %s can advance the slot past events that Kafka has"

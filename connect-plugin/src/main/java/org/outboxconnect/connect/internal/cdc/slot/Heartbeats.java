@@ -12,7 +12,11 @@ import org.outboxconnect.relay.internal.engine.Ticker;
 /**
  * Decides when the relay's next heartbeat is due, and which progress that heartbeat reports.
  *
- * <p>The relay inserts a heartbeat into the database, later reads it from the slot, and sends it to Kafka. Once Kafka has acknowledged that heartbeat and every earlier record, the heartbeat's commit time becomes the <i>acknowledged time</i>. The relay writes the latest acknowledged time to the database with each new heartbeat. The view {@code outbox_status} can thus show the relay's progress without waiting for Connect's offset flush.
+ * <p>The relay inserts a heartbeat into the database, later reads it from the slot, and sends it to
+ * Kafka. Once Kafka has acknowledged that heartbeat and every earlier record, the heartbeat's
+ * commit time becomes the <i>acknowledged time</i>. The relay writes the latest acknowledged time
+ * to the database with each new heartbeat. The view {@code outbox_status} can thus show the relay's
+ * progress without waiting for Connect's offset flush.
  */
 public final class Heartbeats {
 

@@ -20,7 +20,13 @@ import org.slf4j.LoggerFactory;
  * slot trails the offset that Connect stores, and because a crash of PostgreSQL rewinds the slot.
  * Resuming at the stored offset avoids sending those events again.
  *
- * <p>The stored offset cannot always be trusted, however. Suppose that the database is restored to an earlier state. The server then writes new events at LSNs that it has used before, so the offset belongs to another WAL history. Resuming at the offset would skip those new events. Comparing the LSN, the system identifier and the timeline does not reliably detect a restore, because a restored database can have the same values for all three. This class therefore <i>verifies</i> an offset by looking for the offset's transaction in the slot. It advances the slot to the offset only if the slot contains that transaction.
+ * <p>The stored offset cannot always be trusted, however. Suppose that the database is restored to
+ * an earlier state. The server then writes new events at LSNs that it has used before, so the
+ * offset belongs to another WAL history. Resuming at the offset would skip those new events.
+ * Comparing the LSN, the system identifier and the timeline does not reliably detect a restore,
+ * because a restored database can have the same values for all three. This class therefore
+ * <i>verifies</i> an offset by looking for the offset's transaction in the slot. It advances the
+ * slot to the offset only if the slot contains that transaction.
  */
 public final class Slot {
 
@@ -28,15 +34,23 @@ public final class Slot {
 
   /**
    * Matches the SQLSTATEs of an exceeded limit: temporary files, disk, memory, program limits and
-   * cancellation. <p>To verify an offset, a query peeks at the changes in the slot. The server has to store whole transactions as the result of that query, which can exceed one of these limits. Every retry would exceed the limit again, so the session continues without the verification. Streaming does not hit the same limit, because the server sends streamed changes instead of storing them.
+   * cancellation.
+   *
+   * <p>To verify an offset, a query peeks at the changes in the slot. The server has to store whole
+   * transactions as the result of that query, which can exceed one of these limits. Every retry
+   * would exceed the limit again, so the session continues without the verification. Streaming does
+   * not hit the same limit, because the server sends streamed changes instead of storing them.
    */
   private static final String OVER_A_LIMIT = "53...|54...|57014";
 
   /**
    * Remembers the LSN that the standbys have to reach before the slot may be advanced past the
-   * spilled events. Spilled events are stored as table rows. If the slot were advanced before a standby had those rows, a failover to that standby could lose the events. A standby that has reached this LSN has the rows.
- *
- * <p>A task keeps this LSN across sessions. If each session waited for the server's current LSN instead, the target would keep moving, and a lagging standby might never reach it.
+   * spilled events. Spilled events are stored as table rows. If the slot were advanced before a
+   * standby had those rows, a failover to that standby could lose the events. A standby that has
+   * reached this LSN has the rows.
+   *
+   * <p>A task keeps this LSN across sessions. If each session waited for the server's current LSN
+   * instead, the target would keep moving, and a lagging standby might never reach it.
    */
   public static final class SpillWait {
     private long lastSpilledMicros;
@@ -80,7 +94,9 @@ public final class Slot {
             config.slot(),
             PgOutput.lsnText(confirmed),
             e.getMessage());
-        // Return the offset without advancing the slot. The caller uses the offset to skip duplicates. That is safe even for an unverified offset, because a change is skipped only if its transaction has the same ID and commit time as the offset's transaction.
+        // Return the offset without advancing the slot. The caller uses the offset to skip
+        // duplicates. That is safe even for an unverified offset, because a change is skipped only
+        // if its transaction has the same ID and commit time as the offset's transaction.
         return stored;
       }
       advanceTo(stored);
@@ -103,11 +119,20 @@ public final class Slot {
 
   /**
    * Moves the slot past the last spilled transaction, if the slot still contains that transaction.
-   * A spill normally advances the slot itself. However, the spill may have been interrupted before that step, or a crash may have undone the step.
- *
- * <p>This method does not move the slot if it cannot prove that the slot contains the transaction, or if the standbys do not have the spilled events yet. The slot then delivers the spilled events again, which causes duplicates.
+   * A spill normally advances the slot itself. However, the spill may have been interrupted before
+   * that step, or a crash may have undone the step.
    *
-   * <p>A task with {@code on.violation=park} waits for the standbys instead of accepting the duplicates, because duplicates could reorder its held events. When the slot delivers an event that is already held, the relay moves that event to the end of the held events. Suppose that the spilled events A and B are held, in this order. The slot delivers A again, so the order becomes B, A. The order is correct again only after the slot has delivered B too. If the session ended before that, and a later session advanced the slot past B, the order would stay wrong.
+   * <p>This method does not move the slot if it cannot prove that the slot contains the
+   * transaction, or if the standbys do not have the spilled events yet. The slot then delivers the
+   * spilled events again, which causes duplicates.
+   *
+   * <p>A task with {@code on.violation=park} waits for the standbys instead of accepting the
+   * duplicates, because duplicates could reorder its held events. When the slot delivers an event
+   * that is already held, the relay moves that event to the end of the held events. Suppose that
+   * the spilled events A and B are held, in this order. The slot delivers A again, so the order
+   * becomes B, A. The order is correct again only after the slot has delivered B too. If the
+   * session ended before that, and a later session advanced the slot past B, the order would stay
+   * wrong.
    */
   public void passSpilled(SpillStore.State spills) throws SQLException, InterruptedException {
     Position last = spills.lastSpilled();

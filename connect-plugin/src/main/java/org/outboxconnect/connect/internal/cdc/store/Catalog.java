@@ -43,9 +43,13 @@ public interface Catalog {
       throws SQLException, InterruptedException;
 
   /**
-   * Returns the latest commit time that a logical decoding message with this prefix may have in order to count as an event of this slot. The time is in microseconds since the epoch.
- *
- * <p>Every slot receives every message, so the relay has to filter the messages. A message's prefix names an outbox, and the relay ignores a message that was committed after the returned time. For example, the time is positive infinity for an outbox whose messages this relay currently reads, and negative infinity for an outbox of another relay.
+   * Returns the latest commit time that a logical decoding message with this prefix may have in
+   * order to count as an event of this slot. The time is in microseconds since the epoch.
+   *
+   * <p>Every slot receives every message, so the relay has to filter the messages. A message's
+   * prefix names an outbox, and the relay ignores a message that was committed after the returned
+   * time. For example, the time is positive infinity for an outbox whose messages this relay
+   * currently reads, and negative infinity for an outbox of another relay.
    */
   double messagesUntilMicros(String prefix) throws SQLException;
 }

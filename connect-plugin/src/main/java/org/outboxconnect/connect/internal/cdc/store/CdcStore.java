@@ -5,9 +5,13 @@ import java.util.Optional;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 
 /**
- * The CDC relay's access to the database, through one connection to one server. Threads may share an instance.
+ * The CDC relay's access to the database, through one connection to one server. Threads may share
+ * an instance.
  *
- * <p>A <em>session</em> of the relay (the class {@code Session}) begins when the relay connects, and lasts until a failure. Each session has its own instance of this interface. An instance never reconnects, and is of no further use after a failure. Its results therefore cannot mix the database's state before a restore or a failover with the state afterwards.
+ * <p>A <em>session</em> of the relay (the class {@code Session}) begins when the relay connects,
+ * and lasts until a failure. Each session has its own instance of this interface. An instance never
+ * reconnects, and is of no further use after a failure. Its results therefore cannot mix the
+ * database's state before a restore or a failover with the state afterwards.
  */
 public interface CdcStore extends AutoCloseable {
 
@@ -17,7 +21,9 @@ public interface CdcStore extends AutoCloseable {
   }
 
   /**
-   * Runs the work, and lets each of its statements wait at most 100 ms for a lock. Before the relay sends new events, it has to run queries on the same connection. A longer wait would therefore delay those events.
+   * Runs the work, and lets each of its statements wait at most 100 ms for a lock. Before the relay
+   * sends new events, it has to run queries on the same connection. A longer wait would therefore
+   * delay those events.
    *
    * @return false if the work has ended early because it could not get a lock. This instance is
    *     still usable in that case
@@ -31,7 +37,9 @@ public interface CdcStore extends AutoCloseable {
   Findings register() throws SQLException;
 
   /**
-   * Writes a heartbeat row, which the relay later reads from the slot. This method also stores the commit time up to which Kafka has acknowledged every record. If that time lies too far in the past, the relay is behind, and writers then store safety copies of their events.
+   * Writes a heartbeat row, which the relay later reads from the slot. This method also stores the
+   * commit time up to which Kafka has acknowledged every record. If that time lies too far in the
+   * past, the relay is behind, and writers then store safety copies of their events.
    *
    * @param acknowledgedMicros the commit time of the newest heartbeat up to which Kafka has
    *     acknowledged every record, or 0
@@ -64,7 +72,8 @@ public interface CdcStore extends AutoCloseable {
   Probes probes();
 
   /**
-   * Returns access to the held events of an installation, and makes the given session the only one that may add to those events. An installation is a schema in which the outbox migrations ran.
+   * Returns access to the held events of an installation, and makes the given session the only one
+   * that may add to those events. An installation is a schema in which the outbox migrations ran.
    */
   HeldStore takeHeld(String installation, String session) throws SQLException;
 

@@ -19,14 +19,20 @@ public interface ChangeStream extends AutoCloseable {
   List<SourceRecord> poll() throws SQLException, InterruptedException;
 
   /**
-   * Whether the changes of the last poll come from another PostgreSQL cluster. That happens if {@code outboxctl spill} has moved changes from the slot into a table, and the database has then been moved to the current cluster. The spilled changes precede all changes of the current cluster, whatever their LSNs are.
+   * Whether the changes of the last poll come from another PostgreSQL cluster. That happens if
+   * {@code outboxctl spill} has moved changes from the slot into a table, and the database has then
+   * been moved to the current cluster. The spilled changes precede all changes of the current
+   * cluster, whatever their LSNs are.
    */
   default boolean isInherited() {
     return false;
   }
 
   /**
-   * Throws if the stream may have omitted a change of an outbox before the given moment. That can happen if a table that Debezium's filter excludes has been added to the publication after the filter was set up. The exception makes the task reconnect with a new filter, and the slot then redelivers the omitted changes.
+   * Throws if the stream may have omitted a change of an outbox before the given moment. That can
+   * happen if a table that Debezium's filter excludes has been added to the publication after the
+   * filter was set up. The exception makes the task reconnect with a new filter, and the slot then
+   * redelivers the omitted changes.
    */
   default void verify(Moment moment) throws SQLException {}
 

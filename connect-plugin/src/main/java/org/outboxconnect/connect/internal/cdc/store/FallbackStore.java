@@ -8,9 +8,12 @@ import org.outboxconnect.connect.internal.cdc.change.Flag;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 
 /**
- * Gives the CDC relay access to the fallback rows. Writers leave these rows in the outbox tables when they cannot rely on the slot.
+ * Gives the CDC relay access to the fallback rows. Writers leave these rows in the outbox tables
+ * when they cannot rely on the slot.
  *
- * <p>Each fallback row is marked by a <i>flag</i>. A {@link Flag} is a row of the table {@code outbox_fallback} that identifies the fallback row and holds an LSN. The relay first reads the flags, then reads and sends their rows, and finally deletes the flags.
+ * <p>Each fallback row is marked by a <i>flag</i>. A {@link Flag} is a row of the table {@code
+ * outbox_fallback} that identifies the fallback row and holds an LSN. The relay first reads the
+ * flags, then reads and sends their rows, and finally deletes the flags.
  */
 public interface FallbackStore {
 
@@ -51,7 +54,10 @@ public interface FallbackStore {
 
   /**
    * Returns the oldest flags, up to a limit.
- * @param inFlight the number of flags whose rows the relay is already sending. These flags have not been deleted yet, so the query finds them again. The limit is raised by this number, so that they do not take the place of new flags
+   *
+   * @param inFlight the number of flags whose rows the relay is already sending. These flags have
+   *     not been deleted yet, so the query finds them again. The limit is raised by this number, so
+   *     that they do not take the place of new flags
    */
   Flags flags(int inFlight) throws SQLException;
 

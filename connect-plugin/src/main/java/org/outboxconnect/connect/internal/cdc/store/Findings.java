@@ -5,7 +5,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The result of the CDC relay's check of the server, the slot and the publication. If a problem prevents streaming, the check throws instead of returning a result.
+ * The result of the CDC relay's check of the server, the slot and the publication. If a problem
+ * prevents streaming, the check throws instead of returning a result.
  *
  * <p>An <i>installation</i> is a schema in which the outbox migrations ran.
  *

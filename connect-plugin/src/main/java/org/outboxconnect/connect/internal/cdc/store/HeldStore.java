@@ -11,7 +11,9 @@ import org.jspecify.annotations.Nullable;
  * Gives access to the slot's parked and held events in the table {@code outbox_held} of one
  * installation. An installation is a schema in which the outbox migrations ran.
  *
- * <p>Each stored event has a sequence number, and the events of an aggregate are sent in the order of these numbers. An aggregate is identified by a hash of its type and ID. The relay reads the stored events in batches, which are called pages.
+ * <p>Each stored event has a sequence number, and the events of an aggregate are sent in the order
+ * of these numbers. An aggregate is identified by a hash of its type and ID. The relay reads the
+ * stored events in batches, which are called pages.
  */
 public interface HeldStore {
 
@@ -60,7 +62,9 @@ public interface HeldStore {
   /**
    * A stored event.
    *
-   * @param columns the event's content, or null if the event must not be sent yet. An event must not be sent if it is parked, or if the table still has an event of the same aggregate that precedes the current page (see {@link HeldStore#page})
+   * @param columns the event's content, or null if the event must not be sent yet. An event must
+   *     not be sent if it is parked, or if the table still has an event of the same aggregate that
+   *     precedes the current page (see {@link HeldStore#page})
    */
   record Row(
       long sequence,
@@ -102,7 +106,9 @@ public interface HeldStore {
   List<Failed> failed() throws SQLException;
 
   /**
-   * Returns a parked event with its columns, so that the relay can retry it automatically. The result is empty if the event is gone, or if an earlier event of its aggregate is still waiting. It is also empty while the table is locked, and the retry is then postponed.
+   * Returns a parked event with its columns, so that the relay can retry it automatically. The
+   * result is empty if the event is gone, or if an earlier event of its aggregate is still waiting.
+   * It is also empty while the table is locked, and the retry is then postponed.
    */
   Optional<Row> parked(long sequence) throws SQLException;
 
@@ -122,7 +128,9 @@ public interface HeldStore {
   record Discard(long lsn, UUID id, @Nullable String fallbackOf) {
 
     /**
-     * Whether a change from the slot is the original of the discarded or corrected event. Call this method only for a change that has the same event ID, and pass the LSN and the table of that change. The table is null for a logical decoding message.
+     * Whether a change from the slot is the original of the discarded or corrected event. Call this
+     * method only for a change that has the same event ID, and pass the LSN and the table of that
+     * change. The table is null for a logical decoding message.
      */
     public boolean covers(long changeLsn, @Nullable String table) {
       return fallbackOf == null ? changeLsn == lsn : fallbackOf.equals(table) && changeLsn < lsn;
@@ -143,18 +151,29 @@ public interface HeldStore {
   List<Long> retried(long firstSequence, long lastSequence) throws SQLException;
 
   /**
-   * Returns the state of the held events if an operator has changed them since the caller last read that state. {@code knownCount} is the {@link OperatorChanges#count} that the caller last read. The result is empty if the count is unchanged.
- *
- * <p>The result is normally also empty while the table is locked. The exception is a negative {@code knownCount}, which means that the caller does not know yet which topics are held. The caller cannot continue without that knowledge, so this method then waits for the lock.
+   * Returns the state of the held events if an operator has changed them since the caller last read
+   * that state. {@code knownCount} is the {@link OperatorChanges#count} that the caller last read.
+   * The result is empty if the count is unchanged.
+   *
+   * <p>The result is normally also empty while the table is locked. The exception is a negative
+   * {@code knownCount}, which means that the caller does not know yet which topics are held. The
+   * caller cannot continue without that knowledge, so this method then waits for the lock.
    */
   Optional<OperatorChanges> operatorChanges(long knownCount) throws SQLException;
 
   /**
-   * Appends events in one durable transaction, and returns the sequence number of the first. An event that an operator has discarded is not stored again.
- *
- * <p>An event that is already stored is not stored twice, but gets a new sequence number at the end. Suppose that event A was in flight to Kafka, and the later event B was stored, when the relay restarted. The slot then delivers A and B again. If A has to be stored this time, B must move behind A to keep the order.
- *
- * <p>There are two exceptions, in which a stored event keeps its sequence number. First, a stored fallback row is never moved, because the slot does not deliver it again. Second, the earlier events of that row's aggregate are not moved if the relay has reconnected since it stored the row. Those events have to stay ahead of the fallback row.
+   * Appends events in one durable transaction, and returns the sequence number of the first. An
+   * event that an operator has discarded is not stored again.
+   *
+   * <p>An event that is already stored is not stored twice, but gets a new sequence number at the
+   * end. Suppose that event A was in flight to Kafka, and the later event B was stored, when the
+   * relay restarted. The slot then delivers A and B again. If A has to be stored this time, B must
+   * move behind A to keep the order.
+   *
+   * <p>There are two exceptions, in which a stored event keeps its sequence number. First, a stored
+   * fallback row is never moved, because the slot does not deliver it again. Second, the earlier
+   * events of that row's aggregate are not moved if the relay has reconnected since it stored the
+   * row. Those events have to stay ahead of the fallback row.
    */
   long append(List<NewRow> rows) throws SQLException;
 
@@ -169,7 +188,8 @@ public interface HeldStore {
   void update(List<Update> updates) throws SQLException;
 
   /**
-   * Parks an event that has caused the task to fail. If another event of the same topic was parked for that reason within the last ten minutes, all events of the topic have to wait.
+   * Parks an event that has caused the task to fail. If another event of the same topic was parked
+   * for that reason within the last ten minutes, all events of the topic have to wait.
    */
   void parkRefused(long sequence, String topic, String cause) throws SQLException;
 

@@ -5,28 +5,40 @@ import java.util.Optional;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 
 /**
- * The CDC relay's database operations that concern the replication slot and the standbys that could take the slot over.
+ * The CDC relay's database operations that concern the replication slot and the standbys that could
+ * take the slot over.
  *
- * <p>A {@link Position} is the place of a change in the slot's stream, and serves as the Connect offset of the change's record. An <i>installation</i> is a database schema in which the outbox migrations have run. */
+ * <p>A {@link Position} is the place of a change in the slot's stream, and serves as the Connect
+ * offset of the change's record. An <i>installation</i> is a database schema in which the outbox
+ * migrations have run.
+ */
 public interface SlotStore {
 
   /**
-   * Returns the slot's confirmed LSN. This method throws while the slot is in use, because that LSN can then
-   * still change.
+   * Returns the slot's confirmed LSN. This method throws while the slot is in use, because that LSN
+   * can then still change.
    */
   long idlePosition() throws SQLException;
 
   /**
-   * Whether the slot contains the transaction of a position. The transaction is recognized by its ID and commit time.
- *
- * <p>{@link Position#commitLsn} is the LSN that may be confirmed once the position's change has been delivered, so it need not be the LSN of that transaction's own commit. The transaction either ends at that LSN, or is the first to commit after it.
+   * Whether the slot contains the transaction of a position. The transaction is recognized by its
+   * ID and commit time.
+   *
+   * <p>{@link Position#commitLsn} is the LSN that may be confirmed once the position's change has
+   * been delivered, so it need not be the LSN of that transaction's own commit. The transaction
+   * either ends at that LSN, or is the first to commit after it.
    */
   boolean contains(Position position) throws SQLException;
 
   /**
-   * Whether a position belongs to a former slot, and precedes that slot's retirement. To retire a slot is to drop it after its undelivered events have been moved to tables.
- *
- * <p>The relay calls this method if the current slot does not contain the transaction of the stored offset. That can mean that the database has lost the transaction. A result of true rules this out: the retirement is recorded in a table, and a database that has that row also has every earlier commit. This holds even if the database has since moved to a server with another WAL.
+   * Whether a position belongs to a former slot, and precedes that slot's retirement. To retire a
+   * slot is to drop it after its undelivered events have been moved to tables.
+   *
+   * <p>The relay calls this method if the current slot does not contain the transaction of the
+   * stored offset. That can mean that the database has lost the transaction. A result of true rules
+   * this out: the retirement is recorded in a table, and a database that has that row also has
+   * every earlier commit. This holds even if the database has since moved to a server with another
+   * WAL.
    */
   boolean precedesRetirement(Position position) throws SQLException;
 

@@ -6,14 +6,20 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 
-/** The changes that {@code outboxctl spill} has moved out of the slot. Each change has a sequence number, and these numbers follow the order that the changes had in the slot. */
+/**
+ * The changes that {@code outboxctl spill} has moved out of the slot. Each change has a sequence
+ * number, and these numbers follow the order that the changes had in the slot.
+ */
 public interface SpillStore {
 
   /**
    * The state of the spilled changes at the start of a session. A session (the class {@code
    * Session}) is one connection of the relay to the slot.
- *
- * <p>If spilled changes are waiting when a session begins, the database records the offset that Connect has stored at that time. That offset does not prove that the spilled changes were sent, and is called <i>stale</i>. It remains stale in later sessions, until Connect stores a different offset.
+   *
+   * <p>If spilled changes are waiting when a session begins, the database records the offset that
+   * Connect has stored at that time. That offset does not prove that the spilled changes were sent,
+   * and is called <i>stale</i>. It remains stale in later sessions, until Connect stores a
+   * different offset.
    *
    * @param isOffsetStale whether the offset that Connect has stored is stale
    * @param inheritedUntil the changes up to this sequence number were spilled on another PostgreSQL

@@ -16,7 +16,9 @@ public record Diagnosis(String cause, Kind kind) {
   /** Whether the event has also failed on the copy of the SMTs and converters. */
   public enum Kind {
     /**
-     * The event does not fail on the copy, or the copy cannot be created. For the other kinds, the relay can keep trying the event on the copy to learn when the fault has ended. For this kind it cannot, because the copy does not reproduce the fault.
+     * The event does not fail on the copy, or the copy cannot be created. For the other kinds, the
+     * relay can keep trying the event on the copy to learn when the fault has ended. For this kind
+     * it cannot, because the copy does not reproduce the fault.
      */
     NOT_REPEATED,
     /** The event fails on the copy too. */

@@ -14,8 +14,13 @@ import java.util.stream.Stream;
  *
  * @param windows the maximum number of bytes that may be sent but not yet acknowledged, by topic
  * @param topics the latest fault of each topic that has had one
- * @param suspects the events at which earlier tasks have failed in an SMT, a converter or the producer
- * @param diagnosed the hashed IDs of the undelivered events that a task has diagnosed, with the latest event first. To diagnose a failed event, a task runs it through a copy of the SMTs (see {@link Diagnosis}). An SMT that drops duplicates may then remember the event as seen. If an SMT later drops an event of this list, the task therefore parks the event instead of treating it as filtered out
+ * @param suspects the events at which earlier tasks have failed in an SMT, a converter or the
+ *     producer
+ * @param diagnosed the hashed IDs of the undelivered events that a task has diagnosed, with the
+ *     latest event first. To diagnose a failed event, a task runs it through a copy of the SMTs
+ *     (see {@link Diagnosis}). An SMT that drops duplicates may then remember the event as seen. If
+ *     an SMT later drops an event of this list, the task therefore parks the event instead of
+ *     treating it as filtered out
  * @param failures how many tasks in a row have failed without delivering or parking an event
  */
 public record History(
@@ -57,7 +62,12 @@ public record History(
      */
     UNWRITABLE,
     /**
-     * The task predicted a record's partition wrongly. While a partition is unavailable, a task predicts the partition of each record, and holds only the records for the unavailable partition. This fault means that the task sent a record that it expected to go to a healthy partition, but Kafka did not acknowledge that record. The successor therefore does not rely on predictions for this topic. It holds all events of the topic while any partition is unavailable.
+     * The task predicted a record's partition wrongly. While a partition is unavailable, a task
+     * predicts the partition of each record, and holds only the records for the unavailable
+     * partition. This fault means that the task sent a record that it expected to go to a healthy
+     * partition, but Kafka did not acknowledge that record. The successor therefore does not rely
+     * on predictions for this topic. It holds all events of the topic while any partition is
+     * unavailable.
      */
     MISPREDICTED,
     /**
@@ -79,9 +89,17 @@ public record History(
 
   /**
    * A topic's fault.
- *
- * <p>A note can also record how many in-sync replicas are too few for the topic. That is needed if the task cannot read the topic's {@code min.insync.replicas}. A <i>stall</i> is then the only evidence. A stall means that a record stays in the producer because Kafka does not acknowledge it. Suppose that a record stalls while {@code TopicFacts.Partitions} reports a partition with only two of its three replicas in sync. The task concludes that two are too few. Its successor then treats a partition that lacks a replica as unavailable if at most two are in sync.
- * @param fewestInSync the number of in-sync replicas that a stall has shown to be too low, which is 2 in the example; 0 if no such number is known
+   *
+   * <p>A note can also record how many in-sync replicas are too few for the topic. That is needed
+   * if the task cannot read the topic's {@code min.insync.replicas}. A <i>stall</i> is then the
+   * only evidence. A stall means that a record stays in the producer because Kafka does not
+   * acknowledge it. Suppose that a record stalls while {@code TopicFacts.Partitions} reports a
+   * partition with only two of its three replicas in sync. The task concludes that two are too few.
+   * Its successor then treats a partition that lacks a replica as unavailable if at most two are in
+   * sync.
+   *
+   * @param fewestInSync the number of in-sync replicas that a stall has shown to be too low, which
+   *     is 2 in the example; 0 if no such number is known
    */
   public record Note(Fault fault, long atMillis, int fewestInSync) {
 
@@ -120,7 +138,10 @@ public record History(
         .toList();
   }
 
-  /** Whether the history contains anything that {@link #afterDelivery} can clear: a count of failures, a suspect or a diagnosed event. */
+  /**
+   * Whether the history contains anything that {@link #afterDelivery} can clear: a count of
+   * failures, a suspect or a diagnosed event.
+   */
   public boolean awaitsDelivery() {
     return failures > 0 || !suspects.isEmpty() || !diagnosed.isEmpty();
   }

@@ -19,17 +19,20 @@ public sealed interface Observation {
 
   /**
    * The task is healthy, with no record stuck, but the producer's JMX metrics are missing.
- * @param seconds for how long the task has been healthy
+   *
+   * @param seconds for how long the task has been healthy
    */
   record MetricsMissing(long seconds) implements Observation {}
 
   /**
-   * The task is waiting for Kafka: the oldest record in flight has reached the producer, and Kafka has not acknowledged that record.
+   * The task is waiting for Kafka: the oldest record in flight has reached the producer, and Kafka
+   * has not acknowledged that record.
    *
    * @param steadySeconds for how long Kafka has been reachable, and has reported the same state of
    *     the topics
    * @param topics the topics with records in flight
-   * @param awaitedTopic the topic to which the task's thread is trying to send, if that send is blocked because the topic is missing; otherwise null
+   * @param awaitedTopic the topic to which the task's thread is trying to send, if that send is
+   *     blocked because the topic is missing; otherwise null
    */
   record Stall(
       Event oldest,
@@ -53,7 +56,10 @@ public sealed interface Observation {
   /**
    * The state of a topic that has records in flight during a {@link Stall}.
    *
-   * @param fewestInSync the lowest number of in-sync replicas among the partitions that have a replica out of sync; 0 if all replicas are in sync. The number is needed only if the task cannot read the topic's {@code min.insync.replicas}. If the task can read that setting, the number is always 0, and {@code access} says whether enough replicas are in sync
+   * @param fewestInSync the lowest number of in-sync replicas among the partitions that have a
+   *     replica out of sync; 0 if all replicas are in sync. The number is needed only if the task
+   *     cannot read the topic's {@code min.insync.replicas}. If the task can read that setting, the
+   *     number is always 0, and {@code access} says whether enough replicas are in sync
    * @param hasExisted whether this task has seen the topic exist
    * @param hasLostPartitions whether the topic has fewer partitions than this task has seen before
    * @param mayRefuseBatch false if the topic is known to accept the producer's largest batch
@@ -105,13 +111,19 @@ public sealed interface Observation {
   record FailedAtHeartbeat(Diagnosis diagnosis) implements Observation {}
 
   /**
-   * An SMT has dropped an event that the task had earlier probed. To <i>probe</i> an event is to try it on a copy of the SMTs, without sending it. An SMT that drops duplicates may have recorded the event as seen during the probe. That SMT would then mistake the real send for a duplicate, so the drop may be an error.
+   * An SMT has dropped an event that the task had earlier probed. To <i>probe</i> an event is to
+   * try it on a copy of the SMTs, without sending it. An SMT that drops duplicates may have
+   * recorded the event as seen during the probe. That SMT would then mistake the real send for a
+   * duplicate, so the drop may be an error.
    */
   record DroppedAfterProbe(Event event) implements Observation {}
 
   /**
-   * The task has failed because Kafka has refused a record. The cause lies in the record itself, for example in its size.
- * @param wasAlone whether the task had sent the record alone, so that the task knows which record Kafka has refused
+   * The task has failed because Kafka has refused a record. The cause lies in the record itself,
+   * for example in its size.
+   *
+   * @param wasAlone whether the task had sent the record alone, so that the task knows which record
+   *     Kafka has refused
    */
   record RecordRefused(String topic, String cause, boolean wasAlone) implements Observation {}
 
@@ -119,7 +131,8 @@ public sealed interface Observation {
    * The task has failed because a topic does not exist, or because the producer may not write to
    * it.
    *
-   * @param isRecognizable whether the restarted task can tell which events go to this topic. It cannot if an SMT may have chosen the topic
+   * @param isRecognizable whether the restarted task can tell which events go to this topic. It
+   *     cannot if an SMT may have chosen the topic
    */
   record TopicRefused(String topic, Access access, boolean hasExisted, boolean isRecognizable)
       implements Observation {}

@@ -25,12 +25,19 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
  * Decides whether a task retries an event, holds a topic's events, parks an event or restarts. No
  * other class makes these decisions.
  *
- * <p>A task's <i>successor</i> is the task that replaces it after a restart. To <i>probe</i> an event is to try it on a copy of the SMTs and converters, without sending it. This is unrelated to the test row that is also called a probe.
+ * <p>A task's <i>successor</i> is the task that replaces it after a restart. To <i>probe</i> an
+ * event is to try it on a copy of the SMTs and converters, without sending it. This is unrelated to
+ * the test row that is also called a probe.
  *
- * <p>A <i>suspect</i> is an event at which an earlier task has failed; see {@link Suspects}. One failure does not show whether the event is at fault, or whether an outage makes every event fail. The successor therefore lets other events go first, and then sends the suspect alone. If the other events are delivered and the suspect fails again, the suspect is at fault and is parked. If a second event of the same topic fails, all events of that topic become suspects.
+ * <p>A <i>suspect</i> is an event at which an earlier task has failed; see {@link Suspects}. One
+ * failure does not show whether the event is at fault, or whether an outage makes every event fail.
+ * The successor therefore lets other events go first, and then sends the suspect alone. If the
+ * other events are delivered and the suspect fails again, the suspect is at fault and is parked. If
+ * a second event of the same topic fails, all events of that topic become suspects.
  *
  * @param holdsTopics whether the task can ask Kafka about a topic, and hold that topic's events
- * @param heartbeatTopic the topic of the heartbeats; null if the relay sends none. The task cannot hold the records of this topic
+ * @param heartbeatTopic the topic of the heartbeats; null if the relay sends none. The task cannot
+ *     hold the records of this topic
  */
 public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
 
@@ -54,7 +61,9 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
 
   /**
    * How many events of one topic Connect may skip in a row before the task holds that topic.
-   * Connect skips an event after an exception in an SMT or a converter. The polling relay stops reading new events once it has too many unsendable events. Without this limit, the skipped events of one topic could therefore stop the events of all topics.
+   * Connect skips an event after an exception in an SMT or a converter. The polling relay stops
+   * reading new events once it has too many unsendable events. Without this limit, the skipped
+   * events of one topic could therefore stop the events of all topics.
    */
   private static final int MAX_SKIPPED_IN_A_ROW = 100;
 
@@ -100,9 +109,13 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   }
 
   /**
-   * Returns the topics that the previous task has found missing, and whose events cannot be held. A send to such a topic blocks the task's thread. The blocked task cannot fail by itself, so it requests a restart instead. Its successor calls this method when it starts, and has to fail if the result is not empty.
- *
- * <p>Only topics that were noted within {@link #RESTART_MILLIS} count, so a task that an operator restarts later tries those topics again.
+   * Returns the topics that the previous task has found missing, and whose events cannot be held. A
+   * send to such a topic blocks the task's thread. The blocked task cannot fail by itself, so it
+   * requests a restart instead. Its successor calls this method when it starts, and has to fail if
+   * the result is not empty.
+   *
+   * <p>Only topics that were noted within {@link #RESTART_MILLIS} count, so a task that an operator
+   * restarts later tries those topics again.
    */
   public List<String> blockingTopics(History history, long nowMillis) {
     List<String> topics =
@@ -142,7 +155,10 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   }
 
   /**
-   * Delays a suspect of the polling relay if the task has only just started. Another record should be delivered first, to show that the SMTs and converters work. The polling relay has no heartbeats, so only another event can show this. The delay gives such an event time to go first. If all events of a topic are suspects, the task holds that whole topic.
+   * Delays a suspect of the polling relay if the task has only just started. Another record should
+   * be delivered first, to show that the SMTs and converters work. The polling relay has no
+   * heartbeats, so only another event can show this. The delay gives such an event time to go
+   * first. If all events of a topic are suspects, the task holds that whole topic.
    */
   private static Verdict beforeSuspect(SuspectIsNext next, History history) {
     if (next.taskSeconds() < SUSPECT_TOPIC_SECONDS
@@ -166,7 +182,9 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   }
 
   /**
-   * Parks or retries an event that has caused the task to fail. An event that is retried becomes a suspect, so the successor lets other events go first. As long as no record at all is delivered, the failure counts as an outage, and the backoff between the restarts grows.
+   * Parks or retries an event that has caused the task to fail. An event that is retried becomes a
+   * suspect, so the successor lets other events go first. As long as no record at all is delivered,
+   * the failure counts as an outage, and the backoff between the restarts grows.
    */
   private static Verdict afterFailure(FailedAtEvent failed, History history) {
     Suspects suspects = history.suspects();
@@ -189,7 +207,10 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   }
 
   /**
-   * Whether the event can be parked without proof that it is at fault. Parking is harmless if the relay retries the parked event automatically. Suppose that the real cause is an outage of a service that an SMT calls. The relay keeps probing the parked event, so it notices the end of the outage, however long the outage lasts.
+   * Whether the event can be parked without proof that it is at fault. Parking is harmless if the
+   * relay retries the parked event automatically. Suppose that the real cause is an outage of a
+   * service that an SMT calls. The relay keeps probing the parked event, so it notices the end of
+   * the outage, however long the outage lasts.
    */
   private static boolean isParkingHarmless(FailedAtEvent failed) {
     return failed.parking() == Parking.REPEATED
@@ -197,7 +218,10 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   }
 
   /**
-   * Whether the event is at fault: it is a suspect and has failed again, although this task has delivered another event or a heartbeat. A heartbeat is weaker evidence than an event. It is enough only if no other topic has a suspect, and if the probe of the event did not fail with a timeout, a network error or another retriable error.
+   * Whether the event is at fault: it is a suspect and has failed again, although this task has
+   * delivered another event or a heartbeat. A heartbeat is weaker evidence than an event. It is
+   * enough only if no other topic has a suspect, and if the probe of the event did not fail with a
+   * timeout, a network error or another retriable error.
    */
   private static boolean isAtFault(FailedAtEvent failed, Suspects suspects) {
     return suspects.contains(failed.event())

@@ -20,12 +20,19 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 /**
  * The part of the {@link Policy} for a <i>stall</i>: a record that stays in the producer because
  * Kafka does not acknowledge it. The producer retries forever, and the task can remove a record
- * from the producer only by restarting. <p>The task that replaces a restarted task is called its <i>successor</i>. A task restarts only if its successor can do better. The successor can hold the events of an unavailable partition, create the topic again, choose a partition that exists, or send smaller batches. If a restart would not help, the record
- * waits in the producer, while the events of the other partitions are still delivered.
+ * from the producer only by restarting.
+ *
+ * <p>The task that replaces a restarted task is called its <i>successor</i>. A task restarts only
+ * if its successor can do better. The successor can hold the events of an unavailable partition,
+ * create the topic again, choose a partition that exists, or send smaller batches. If a restart
+ * would not help, the record waits in the producer, while the events of the other partitions are
+ * still delivered.
  */
 record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
 
-  /** How long a record must wait before the task acts on a stall for which Kafka reports no cause. */
+  /**
+   * How long a record must wait before the task acts on a stall for which Kafka reports no cause.
+   */
   private static final int STALL_SECONDS = 20;
 
   /**
@@ -41,7 +48,9 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
   private static final long SAME_STALL_MILLIS = 60_000;
 
   /**
-   * How long Kafka must report the same state of the topics before the task acts on that state. A topic is briefly missing while a broker creates it, and a partition is briefly unavailable while its leader is elected. Both states end within this time, so they cause no restart.
+   * How long Kafka must report the same state of the topics before the task acts on that state. A
+   * topic is briefly missing while a broker creates it, and a partition is briefly unavailable
+   * while its leader is elected. Both states end within this time, so they cause no restart.
    */
   private static final int CONFIRMED_SECONDS = 3;
 
@@ -98,7 +107,10 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
   }
 
   /**
-   * Whether a successor could hold the topic's events. A task decides which events to hold by the topic that it assigns to them before the SMTs run. This method therefore requires a record in flight to which the task has assigned this topic. If there is no such record, an SMT may have redirected a record to the topic, and the successor could not tell which events to hold.
+   * Whether a successor could hold the topic's events. A task decides which events to hold by the
+   * topic that it assigns to them before the SMTs run. This method therefore requires a record in
+   * flight to which the task has assigned this topic. If there is no such record, an SMT may have
+   * redirected a record to the topic, and the successor could not tell which events to hold.
    */
   private boolean canHold(String topic) {
     return policy.canHold(topic) && stall.topics().containsKey(topic);
@@ -110,7 +122,12 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
 
   /**
    * Returns the topics that have records in flight, meet the condition, and could be held by a
-   * successor. <p>The result is empty if the producer is transactional. Before a successor can start, Kafka has to write the end of this task's open transaction to the partitions of that transaction. One of them is the unavailable partition that has caused the stall, so the successor could not start.
+   * successor.
+   *
+   * <p>The result is empty if the producer is transactional. Before a successor can start, Kafka
+   * has to write the end of this task's open transaction to the partitions of that transaction. One
+   * of them is the unavailable partition that has caused the stall, so the successor could not
+   * start.
    */
   private List<String> holdableTopics(Predicate<TopicInFlight> condition) {
     return stall.producer().isTransactional()
@@ -133,7 +150,10 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
   }
 
   /**
-   * Returns the number of in-sync replicas that a recent stall has shown to be too low for the topic, or 0 if no such number is known. A stall is the only evidence if the task cannot read the topic's {@code min.insync.replicas}. For example, if a record has stalled while a partition had only two of its three replicas in sync, the result is 2.
+   * Returns the number of in-sync replicas that a recent stall has shown to be too low for the
+   * topic, or 0 if no such number is known. A stall is the only evidence if the task cannot read
+   * the topic's {@code min.insync.replicas}. For example, if a record has stalled while a partition
+   * had only two of its three replicas in sync, the result is 2.
    */
   private int provenTooFew(String topic) {
     Note note = history.topics().get(topic);
@@ -141,9 +161,13 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
   }
 
   /**
-   * Adds a note about a topic's fault to the history. If the topic's last fault is {@code MISPREDICTED}, the new note keeps that fault instead of the given one.
- *
- * <p>While a partition is unavailable, a task predicts the partition of each record, and holds only the records for the unavailable partition. {@code MISPREDICTED} means that such a prediction was wrong. For as long as the note has that fault, a successor does not rely on predictions, and holds all events of the topic while any partition is unavailable.
+   * Adds a note about a topic's fault to the history. If the topic's last fault is {@code
+   * MISPREDICTED}, the new note keeps that fault instead of the given one.
+   *
+   * <p>While a partition is unavailable, a task predicts the partition of each record, and holds
+   * only the records for the unavailable partition. {@code MISPREDICTED} means that such a
+   * prediction was wrong. For as long as the note has that fault, a successor does not rely on
+   * predictions, and holds all events of the topic while any partition is unavailable.
    */
   private History noting(History before, String topic, Fault fault, int fewestInSync) {
     Note last = history.topics().get(topic);
@@ -167,7 +191,14 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
   }
 
   /**
-   * Restarts the task for a missing topic. There are two cases: <ul><li>This task has seen the topic exist, so the topic has been deleted. Connect creates a topic only once per task, so it can recreate the topic only after a restart. The successor simply sends the events again. <li>This task has never seen the topic exist. The successor holds the topic's events.</ul>
+   * Restarts the task for a missing topic. There are two cases:
+   *
+   * <ul>
+   *   <li>This task has seen the topic exist, so the topic has been deleted. Connect creates a
+   *       topic only once per task, so it can recreate the topic only after a restart. The
+   *       successor simply sends the events again.
+   *   <li>This task has never seen the topic exist. The successor holds the topic's events.
+   * </ul>
    */
   private Verdict whileMissing(String topic) {
     String stalled =

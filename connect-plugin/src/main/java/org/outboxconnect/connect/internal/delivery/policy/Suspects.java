@@ -8,9 +8,13 @@ import java.util.TreeMap;
  * The <i>suspects</i>: the events at which earlier tasks have failed in an SMT, a converter or the
  * producer. Each such failure restarts the task.
  *
- * <p>One failure does not show whether the event is at fault, or whether an outage makes every event fail. The restarted task therefore lets other events go first, and then sends the suspect alone. If the other events are delivered and the suspect fails again, the suspect is at fault. {@link Policy} has the exact rules.
+ * <p>One failure does not show whether the event is at fault, or whether an outage makes every
+ * event fail. The restarted task therefore lets other events go first, and then sends the suspect
+ * alone. If the other events are delivered and the suspect fails again, the suspect is at fault.
+ * {@link Policy} has the exact rules.
  *
- * <p>If a second event of the same topic fails, all events of that topic become suspects. A topic with many failing events therefore does not cause one restart per event.
+ * <p>If a second event of the same topic fails, all events of that topic become suspects. A topic
+ * with many failing events therefore does not cause one restart per event.
  *
  * @param byTopic maps the hash of a topic's name to the hashed ID of that topic's suspect. The
  *     value is {@code all} if all events of the topic are suspects
@@ -62,9 +66,13 @@ public record Suspects(Map<String, String> byTopic) {
   }
 
   /**
-   * Makes this event the only suspect of its topic, and removes every entry that makes all events of a topic suspects. {@link Policy} calls this method when a suspect has failed again and is to be retried.
- *
- * <p>The next task needs an event that is not a suspect, so that it can send that event before the suspect. If whole topics stayed suspected, there might be no such event. After this call, the next task can try the other events of those topics first.
+   * Makes this event the only suspect of its topic, and removes every entry that makes all events
+   * of a topic suspects. {@link Policy} calls this method when a suspect has failed again and is to
+   * be retried.
+   *
+   * <p>The next task needs an event that is not a suspect, so that it can send that event before
+   * the suspect. If whole topics stayed suspected, there might be no such event. After this call,
+   * the next task can try the other events of those topics first.
    */
   Suspects narrowedTo(Event event) {
     Map<String, String> single = new TreeMap<>(byTopic);

@@ -14,7 +14,10 @@ import org.outboxconnect.client.UnreadablePayloadException;
 import org.outboxconnect.client.internal.SqlStates;
 import org.outboxconnect.contract.internal.Causes;
 
-/** Describes and classifies the failures of a consumer. The descriptions omit an exception's message, because that message may quote a record. Only {@link #unreadable} returns a message. */
+/**
+ * Describes and classifies the failures of a consumer. The descriptions omit an exception's
+ * message, because that message may quote a record. Only {@link #unreadable} returns a message.
+ */
 public final class Failures {
 
   private static final List<String> LIBRARIES =

@@ -51,7 +51,9 @@ final class HttpStatuses {
   }
 
   /**
-   * Calls the getters in turn, and returns whether the resulting status is in {@link #UNAVAILABLE}. The first getter is looked up in {@code base}, and each further getter in the return type of the previous one. The objects' runtime classes are not used, because they may not be public.
+   * Calls the getters in turn, and returns whether the resulting status is in {@link #UNAVAILABLE}.
+   * The first getter is looked up in {@code base}, and each further getter in the return type of
+   * the previous one. The objects' runtime classes are not used, because they may not be public.
    */
   private static boolean hasUnavailableStatus(Object failure, Class<?> base, String getters) {
     Object value = failure;

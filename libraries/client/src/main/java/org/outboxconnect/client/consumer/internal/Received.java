@@ -34,9 +34,15 @@ public sealed interface Received {
 
   /**
    * Returns a second ID with which to look up the record in {@code inbox_parked}, the table that
-   * lists the dead letters. <p>The record may have been dead-lettered while the consumer had other settings, or by an earlier release of this library. Its row can then have a different ID than {@link #messageId}, so a lookup accepts either ID. The second ID is usually the one that the record gets with the default settings.
- *
- * <p>A null result is used in the lookup too, where it matches a row without an ID. Earlier releases wrote such rows for records whose key or value is not text.
+   * lists the dead letters.
+   *
+   * <p>The record may have been dead-lettered while the consumer had other settings, or by an
+   * earlier release of this library. Its row can then have a different ID than {@link #messageId},
+   * so a lookup accepts either ID. The second ID is usually the one that the record gets with the
+   * default settings.
+   *
+   * <p>A null result is used in the lookup too, where it matches a row without an ID. Earlier
+   * releases wrote such rows for records whose key or value is not text.
    */
   default @Nullable UUID formerMessageId() {
     return null;
@@ -47,8 +53,13 @@ public sealed interface Received {
    *
    * @param inboxId the ID that the inbox records. This is normally the ID by which the consumer
    *     identifies the message. The exception is a replay, in which an operator has past events
-   *     published again. If the replay is addressed to this consumer, the record gets an ID that is derived from the event's ID and the replay's ID. The inbox does not contain that ID yet, so the event is applied once more
-   * @param truncatedId the different inbox ID that releases up to 0.7.0 gave the record; null for most records. It exists only if the record's ID header looks like a UUID, but has groups of digits with unusual lengths. Those releases parsed such a header as a UUID, and dropped the digits that did not fit. The inbox may therefore list the record under the truncated ID
+   *     published again. If the replay is addressed to this consumer, the record gets an ID that is
+   *     derived from the event's ID and the replay's ID. The inbox does not contain that ID yet, so
+   *     the event is applied once more
+   * @param truncatedId the different inbox ID that releases up to 0.7.0 gave the record; null for
+   *     most records. It exists only if the record's ID header looks like a UUID, but has groups of
+   *     digits with unusual lengths. Those releases parsed such a header as a UUID, and dropped the
+   *     digits that did not fit. The inbox may therefore list the record under the truncated ID
    */
   record WithMessage(
       ConsumerRecord<byte[], byte[]> raw,

@@ -38,10 +38,14 @@ public final class RecordReader {
 
   /**
    * Creates a reader.
- *
- * <p>{@code idSources} serves topics whose records have IDs that are not UUIDs. It maps such a topic to a <i>source name</i>, which names the table that issues the IDs. The reader derives a record's UUID from the record's ID and the source name.
- *
- * <p>{@code inbox} is needed for replays. In a replay, an operator publishes a past event again, so that this consumer applies it once more. The reader asks {@code inbox} to derive a new ID for the replayed record, because the event's own ID would make the record a duplicate.
+   *
+   * <p>{@code idSources} serves topics whose records have IDs that are not UUIDs. It maps such a
+   * topic to a <i>source name</i>, which names the table that issues the IDs. The reader derives a
+   * record's UUID from the record's ID and the source name.
+   *
+   * <p>{@code inbox} is needed for replays. In a replay, an operator publishes a past event again,
+   * so that this consumer applies it once more. The reader asks {@code inbox} to derive a new ID
+   * for the replayed record, because the event's own ID would make the record a duplicate.
    */
   public RecordReader(
       Map<String, String> idSources, IdentifyBy identifyBy, IdFunction idFunction, Inbox inbox) {
@@ -92,9 +96,13 @@ public final class RecordReader {
   }
 
   /**
-   * Returns the ID that releases up to 0.7.0 gave the record, if those releases truncated its ID header. Returns null for all other records.
- *
- * <p>An ID header can look like a UUID, but have groups of digits with unusual lengths. Releases up to 0.7.0 parsed such a header as a UUID, and dropped the digits that did not fit. If one of those releases has applied the record, the inbox therefore contains the ID that this method returns. See {@link RecordIds#truncatedUuid}.
+   * Returns the ID that releases up to 0.7.0 gave the record, if those releases truncated its ID
+   * header. Returns null for all other records.
+   *
+   * <p>An ID header can look like a UUID, but have groups of digits with unusual lengths. Releases
+   * up to 0.7.0 parsed such a header as a UUID, and dropped the digits that did not fit. If one of
+   * those releases has applied the record, the inbox therefore contains the ID that this method
+   * returns. See {@link RecordIds#truncatedUuid}.
    */
   private @Nullable UUID truncatedIdentity(
       ConsumerRecord<byte[], byte[]> raw, @Nullable UUID eventId, @Nullable String chosen) {
@@ -164,7 +172,16 @@ public final class RecordReader {
   }
 
   /**
-   * Chooses which of the headers {@code id} and {@code eventId} holds the event's ID. If their values differ, the order of the two headers shows who wrote {@code id}: <ul><li>If {@code id} comes after {@code eventId}, a relay has added it, and it holds the event's ID. <li>If {@code id} comes before {@code eventId}, the record is from {@code OutboxProducer}. The header {@code id} then belongs to the application, and {@code eventId} holds the event's ID.</ul>
+   * Chooses which of the headers {@code id} and {@code eventId} holds the event's ID. If their
+   * values differ, the order of the two headers shows who wrote {@code id}:
+   *
+   * <ul>
+   *   <li>If {@code id} comes after {@code eventId}, a relay has added it, and it holds the event's
+   *       ID.
+   *   <li>If {@code id} comes before {@code eventId}, the record is from {@code OutboxProducer}.
+   *       The header {@code id} then belongs to the application, and {@code eventId} holds the
+   *       event's ID.
+   * </ul>
    */
   private static @Nullable Header idHeader(Headers headers) {
     Header id = headers.lastHeader(HeaderNames.ID);

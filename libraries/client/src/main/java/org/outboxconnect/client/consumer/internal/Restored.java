@@ -2,9 +2,12 @@ package org.outboxconnect.client.consumer.internal;
 
 /**
  * Thrown to roll back the current transaction when the database has lost changes that the consumer
- * committed earlier. Such a loss means that the database was restored or has failed over. The consumer then has to read the affected records again. It determines the offsets at which to resume when it begins its next batch of records.
+ * committed earlier. Such a loss means that the database was restored or has failed over. The
+ * consumer then has to read the affected records again. It determines the offsets at which to
+ * resume when it begins its next batch of records.
  *
- * <p>A consumer that processes keys in parallel also throws this exception to read records again after a broker has truncated its log.
+ * <p>A consumer that processes keys in parallel also throws this exception to read records again
+ * after a broker has truncated its log.
  */
 public final class Restored extends Stopped {
   private static final long serialVersionUID = 1L;

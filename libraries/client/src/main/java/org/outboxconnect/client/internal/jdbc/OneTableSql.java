@@ -45,9 +45,16 @@ public final class OneTableSql {
    * function {@code outbox_is_outbox} requires. A one-table outbox that a full installation has
    * taken over (adopted) is accepted, because adoption adds no column.
    *
-   * <p>The table of a full installation has a column {@code position}, so the clauses read the catalog only for a table with that column. To detect the column, the lateral subquery selects the name {@code position} from a NULL row of the table's type. If the table has the column, the result is NULL, and the catalog is read. If the table lacks the column, PostgreSQL resolves the name in the outer query, where it is the constant 0. The planner then knows that the WHERE condition is always true, and removes it.
- *
- * <p>The writer could instead check the table once and remember the result, but it would then miss a later change of the table or the search path. A check inside the statement notices such a change, because PostgreSQL then plans the statement again.
+   * <p>The table of a full installation has a column {@code position}, so the clauses read the
+   * catalog only for a table with that column. To detect the column, the lateral subquery selects
+   * the name {@code position} from a NULL row of the table's type. If the table has the column, the
+   * result is NULL, and the catalog is read. If the table lacks the column, PostgreSQL resolves the
+   * name in the outer query, where it is the constant 0. The planner then knows that the WHERE
+   * condition is always true, and removes it.
+   *
+   * <p>The writer could instead check the table once and remember the result, but it would then
+   * miss a later change of the table or the search path. A check inside the statement notices such
+   * a change, because PostgreSQL then plans the statement again.
    */
   private static final String UNLESS_FULL_INSTALLATION =
       """

@@ -16,7 +16,8 @@ import org.outboxconnect.client.internal.Text;
 import org.outboxconnect.client.internal.event.EventFault;
 
 /**
- * Determines whether PostgreSQL's type jsonb can hold a JSON text, and how long the text will be when PostgreSQL prints it. An instance reads only one text, in a single pass.
+ * Determines whether PostgreSQL's type jsonb can hold a JSON text, and how long the text will be
+ * when PostgreSQL prints it. An instance reads only one text, in a single pass.
  */
 public final class JsonbText {
 
@@ -31,7 +32,8 @@ public final class JsonbText {
           // would grow and never shrink.
           .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
           .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
-          // Lift Jackson's length limits. The text is in memory already. The outbox writer has its own size limit, and gives a better error message than Jackson.
+          // Lift Jackson's length limits. The text is in memory already. The outbox writer has its
+          // own size limit, and gives a better error message than Jackson.
           .streamReadConstraints(
               StreamReadConstraints.builder()
                   .maxNestingDepth(MAX_DEPTH)

@@ -16,7 +16,10 @@ import org.outboxconnect.contract.internal.Traceparent;
 import org.outboxconnect.contract.internal.Tracestate;
 
 /**
- * The trace headers that one call of the writer adds to its events. They are the W3C headers {@code traceparent}, {@code tracestate} and {@code baggage}. A header is included only if its value is well-formed, and the last two are included only together with {@code traceparent}. If the caller has set any of these headers on an event, none of them is added to that event.
+ * The trace headers that one call of the writer adds to its events. They are the W3C headers {@code
+ * traceparent}, {@code tracestate} and {@code baggage}. A header is included only if its value is
+ * well-formed, and the last two are included only together with {@code traceparent}. If the caller
+ * has set any of these headers on an event, none of them is added to that event.
  *
  * @param members the trace headers, each as a member of a JSON object in the form {@code
  *     "name":"value"}. The most important header comes first. The list is empty if there is no

@@ -63,7 +63,16 @@ public final class LibFolder {
   }
 
   /**
-   * Returns the tool's jar, followed by the additional jars. The additional jars come from two places: <ul><li>The folder {@code lib} beside the tool's jar. <li>The folder that contains the tool's jar, if the tool is part of an unpacked release. That folder is the release's own {@code lib}. It also has the jars of the other tools, which this method leaves out. A jar belongs to a tool if the release's folder {@code bin} has a launcher script of the same name.</ul>
+   * Returns the tool's jar, followed by the additional jars. The additional jars come from two
+   * places:
+   *
+   * <ul>
+   *   <li>The folder {@code lib} beside the tool's jar.
+   *   <li>The folder that contains the tool's jar, if the tool is part of an unpacked release. That
+   *       folder is the release's own {@code lib}. It also has the jars of the other tools, which
+   *       this method leaves out. A jar belongs to a tool if the release's folder {@code bin} has a
+   *       launcher script of the same name.
+   * </ul>
    */
   private static List<Path> classPath(Path jar) {
     // The tool's jar comes first, so that the libraries in it take precedence over those in the

@@ -7,7 +7,20 @@ import org.jspecify.annotations.Nullable;
  * The state of a standby's copy of a failover slot, as far as it can be determined on the primary.
  * A failover slot is a logical slot that standbys synchronize, so that it survives a failover.
  *
- * <p>The standby reports the oldest {@code catalog_xmin} of its slots to the primary. The primary shows the reported value on the physical slot through which the standby replicates. This class compares the reported value with the {@code catalog_xmin} of the primary's failover slots: <ul> <li>{@link #FOLLOWS}: the reported value equals the oldest value of the outbox's failover slots. <li>{@link #ABSENT}: the standby reports no value, or a newer one. A copy cannot be ahead of its original, so the standby has no copy. <li>{@link #STALE}: the reported value is older than that of every failover slot, although the standby has caught up with the WAL. <li>{@link #UNKNOWN}: the reported value is older than that of the outbox's slots, but the cause may be another failover slot or a lagging standby. </ul>
+ * <p>The standby reports the oldest {@code catalog_xmin} of its slots to the primary. The primary
+ * shows the reported value on the physical slot through which the standby replicates. This class
+ * compares the reported value with the {@code catalog_xmin} of the primary's failover slots:
+ *
+ * <ul>
+ *   <li>{@link #FOLLOWS}: the reported value equals the oldest value of the outbox's failover
+ *       slots.
+ *   <li>{@link #ABSENT}: the standby reports no value, or a newer one. A copy cannot be ahead of
+ *       its original, so the standby has no copy.
+ *   <li>{@link #STALE}: the reported value is older than that of every failover slot, although the
+ *       standby has caught up with the WAL.
+ *   <li>{@link #UNKNOWN}: the reported value is older than that of the outbox's slots, but the
+ *       cause may be another failover slot or a lagging standby.
+ * </ul>
  */
 public enum StandbyCopy {
   FOLLOWS(""),
@@ -16,7 +29,10 @@ public enum StandbyCopy {
   STALE("it keeps a slot of its own that does not advance, as a former primary does");
 
   /**
-   * How long a healthy standby can look faulty, because the {@code catalog_xmin} that it reports trails the primary's. With the default intervals, a copy catches up with the primary's slot within 40 seconds. The standby can also have a slot of its own that a connector reads. Such a slot affects the reported value too, and catches up within 85 seconds.
+   * How long a healthy standby can look faulty, because the {@code catalog_xmin} that it reports
+   * trails the primary's. With the default intervals, a copy catches up with the primary's slot
+   * within 40 seconds. The standby can also have a slot of its own that a connector reads. Such a
+   * slot affects the reported value too, and catches up within 85 seconds.
    */
   public static final Duration PATIENCE = Duration.ofSeconds(90);
 
@@ -49,14 +65,20 @@ public enum StandbyCopy {
     } else if (catalogXmin == own) {
       return FOLLOWS;
     }
-    // A copy cannot advance before the standby has replayed the WAL up to the slot's position, so an old catalog_xmin is normal on a lagging standby. Report STALE only with proof that the standby has caught up. One proof is an xmin that is no older than the oldest catalog_xmin of the failover slots. A former primary cannot give that proof, because its leftover physical slots keep its xmin old. Therefore hasReplayed is accepted as proof too.
+    // A copy cannot advance before the standby has replayed the WAL up to the slot's position, so
+    // an old catalog_xmin is normal on a lagging standby. Report STALE only with proof that the
+    // standby has caught up. One proof is an xmin that is no older than the oldest catalog_xmin of
+    // the failover slots. A former primary cannot give that proof, because its leftover physical
+    // slots keep its xmin old. Therefore hasReplayed is accepted as proof too.
     return catalogXmin > oldest && (hasReplayed || (xmin != null && xmin <= oldest))
         ? STALE
         : UNKNOWN;
   }
 
   /**
-   * Whether this state suggests a fault, as {@link #ABSENT} and {@link #STALE} do. Such a state counts as a fault only after it has lasted for {@link #PATIENCE} with an unchanged catalog_xmin.
+   * Whether this state suggests a fault, as {@link #ABSENT} and {@link #STALE} do. Such a state
+   * counts as a fault only after it has lasted for {@link #PATIENCE} with an unchanged
+   * catalog_xmin.
    */
   public boolean isSuspect() {
     return !sign.isEmpty();

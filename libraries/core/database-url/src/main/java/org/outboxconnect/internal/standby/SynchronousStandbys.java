@@ -61,7 +61,9 @@ public record SynchronousStandbys(String setting) {
   private static final List<String> READERS = List.of("Debezium Streaming", "outbox-cdc");
 
   /**
-   * The value that the setting has on Neon, a managed PostgreSQL service. The value is the name of a background worker that stands for Neon's storage layer. That worker may be absent from pg_stat_replication, so this class never reports it as a missing standby.
+   * The value that the setting has on Neon, a managed PostgreSQL service. The value is the name of
+   * a background worker that stands for Neon's storage layer. That worker may be absent from
+   * pg_stat_replication, so this class never reports it as a missing standby.
    */
   private static final String NEON_STORAGE = "walproposer";
 

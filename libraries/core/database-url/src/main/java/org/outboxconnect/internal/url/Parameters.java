@@ -87,7 +87,9 @@ final class Parameters {
       jdbc.putIfAbsent("sslmode", "verify-full");
     }
     jdbc.keySet().removeAll(present);
-    // If the URL has pgjdbc's parameter "ssl", do not add an sslmode. "ssl" implies sslmode=verify-full, and an sslmode from the environment variable PGSSLMODE must not weaken that mode.
+    // If the URL has pgjdbc's parameter "ssl", do not add an sslmode. "ssl" implies
+    // sslmode=verify-full, and an sslmode from the environment variable PGSSLMODE must not weaken
+    // that mode.
     if (present.contains("ssl")) {
       jdbc.remove("sslmode");
     }

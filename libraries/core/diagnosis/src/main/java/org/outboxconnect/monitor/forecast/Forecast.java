@@ -6,16 +6,22 @@ import java.util.stream.DoubleStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forecasts when a slot will reach a limit that would invalidate it, remove it or stop its server. A limit restricts either the amount of WAL or the time for which the slot may be inactive; see {@link Headroom}.
+ * Forecasts when a slot will reach a limit that would invalidate it, remove it or stop its server.
+ * A limit restricts either the amount of WAL or the time for which the slot may be inactive; see
+ * {@link Headroom}.
  *
  * @param outageBudgetSeconds how long the slot's consumer may be down, starting now, before the
  *     slot reaches a limit. It is infinity if the server writes no WAL, and null if no limit is
  *     known or the rate of WAL is unknown. Even a healthy slot has a finite budget if it has a
  *     limit, so use this figure for capacity planning, not for paging on-call.
- * @param timeToExhaustionSeconds the time until the slot actually reaches a limit. Unlike the outage budget, it considers a limit on WAL only while the slot is not catching up, and a limit on time only while the slot is inactive. It is infinity if the slot is catching up and no limit on time is counting down. It is null if unknown. Use this figure for paging.
+ * @param timeToExhaustionSeconds the time until the slot actually reaches a limit. Unlike the
+ *     outage budget, it considers a limit on WAL only while the slot is not catching up, and a
+ *     limit on time only while the slot is inactive. It is infinity if the slot is catching up and
+ *     no limit on time is counting down. It is null if unknown. Use this figure for paging.
  * @param limit the limit that is reached first; null if unknown
  * @param lowConfidence whether the server's rate of WAL has been observed for less than a day
- * @param batchExceedsRoom whether the server wrote more WAL in the busiest hour of the last day than it can still write before the slot reaches a limit
+ * @param batchExceedsRoom whether the server wrote more WAL in the busiest hour of the last day
+ *     than it can still write before the slot reaches a limit
  */
 public record Forecast(
     @Nullable Double outageBudgetSeconds,

@@ -12,7 +12,8 @@ import org.outboxconnect.monitor.sample.Surroundings;
 import org.outboxconnect.monitor.sample.WalDirectory;
 
 /**
- * How far a slot is from the limits that would invalidate it, remove it or stop its server. This record holds the nearest known limit in bytes of WAL, and the nearest known limit in time.
+ * How far a slot is from the limits that would invalidate it, remove it or stop its server. This
+ * record holds the nearest known limit in bytes of WAL, and the nearest known limit in time.
  *
  * @param room the headroom in bytes; null if no such limit is known, although one may exist
  * @param time the time until the slot is invalidated or removed for being inactive; null if there

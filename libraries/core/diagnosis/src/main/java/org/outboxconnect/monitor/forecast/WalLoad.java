@@ -7,10 +7,20 @@ import java.util.OptionalDouble;
  * The number of WAL bytes that a server has written in each recent minute, oldest minute first.
  * Immutable.
  *
- * <p>The class forecasts how long it takes to write a given amount of WAL. With 24 hours of history, the forecast is the shorter of two estimates: <ul><li>The <i>replay</i> assumes that the server will write as much WAL in each coming minute as it did in the same minute one day earlier. This estimate anticipates nightly and hourly batch jobs. For example, it warned 4 hours before a nightly job, whereas the second estimate alone gave only 7 minutes of warning. <li>The second estimate assumes that the mean rate of the last hour continues. It is needed to detect a change in load.</ul>
+ * <p>The class forecasts how long it takes to write a given amount of WAL. With 24 hours of
+ * history, the forecast is the shorter of two estimates:
  *
- * <p>With less than 24 hours of history, the forecast has low confidence
- * and uses the higher of the 5-minute mean and the overall mean.
+ * <ul>
+ *   <li>The <i>replay</i> assumes that the server will write as much WAL in each coming minute as
+ *       it did in the same minute one day earlier. This estimate anticipates nightly and hourly
+ *       batch jobs. For example, it warned 4 hours before a nightly job, whereas the second
+ *       estimate alone gave only 7 minutes of warning.
+ *   <li>The second estimate assumes that the mean rate of the last hour continues. It is needed to
+ *       detect a change in load.
+ * </ul>
+ *
+ * <p>With less than 24 hours of history, the forecast has low confidence and uses the higher of the
+ * 5-minute mean and the overall mean.
  */
 public final class WalLoad {
 

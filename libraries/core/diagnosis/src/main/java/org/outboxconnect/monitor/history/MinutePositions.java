@@ -9,7 +9,8 @@ import org.outboxconnect.monitor.sample.Lsn;
 
 /**
  * Records the server's end of WAL at each full minute of the last 24 hours. These 1,440 intervals
- * take 11 kB of memory. If the monitor was down for some minutes, the positions for those minutes are interpolated linearly.
+ * take 11 kB of memory. If the monitor was down for some minutes, the positions for those minutes
+ * are interpolated linearly.
  */
 final class MinutePositions {
 

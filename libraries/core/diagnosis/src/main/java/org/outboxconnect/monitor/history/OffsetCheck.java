@@ -9,7 +9,13 @@ import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
- * Detects that a connector's offset in Kafka Connect is beyond the server's end of WAL. <p>Comparing the two values of one poll would cause false alarms. A poll first reads the end of WAL, and then reads the offset. Between the two reads, the server can write more WAL, and a healthy connector can advance into that new WAL. The check therefore compares the current end of WAL with the offset of the previous poll, which was read earlier. If the offset has decreased since the previous poll, it has been reset, and the check forgets what it has detected.
+ * Detects that a connector's offset in Kafka Connect is beyond the server's end of WAL.
+ *
+ * <p>Comparing the two values of one poll would cause false alarms. A poll first reads the end of
+ * WAL, and then reads the offset. Between the two reads, the server can write more WAL, and a
+ * healthy connector can advance into that new WAL. The check therefore compares the current end of
+ * WAL with the offset of the previous poll, which was read earlier. If the offset has decreased
+ * since the previous poll, it has been reset, and the check forgets what it has detected.
  */
 final class OffsetCheck {
 

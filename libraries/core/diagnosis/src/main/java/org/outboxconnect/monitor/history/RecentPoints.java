@@ -53,9 +53,11 @@ final class RecentPoints {
   }
 
   /**
-   * Tells whether a distance is growing. This method compares the most recent period of length {@code time} with the equally long period before it. The distance is growing if its lowest value in the recent period exceeds its highest value in the earlier period. Whole periods are compared
-   * because the distances of a healthy slot rise and fall in a sawtooth, so two points alone show
-   * no trend.
+   * Tells whether a distance is growing. This method compares the most recent period of length
+   * {@code time} with the equally long period before it. The distance is growing if its lowest
+   * value in the recent period exceeds its highest value in the earlier period. Whole periods are
+   * compared because the distances of a healthy slot rise and fall in a sawtooth, so two points
+   * alone show no trend.
    */
   boolean grow(Function<SlotPoint, @Nullable Long> measure, Duration time) {
     Instant middle = newest().at().minus(time);
@@ -73,8 +75,12 @@ final class RecentPoints {
   /**
    * Returns how long logical decoding has been spilling changes to temporary files, or streaming
    * them, without completing a transaction.
- *
- * <p>This method considers only the points since the number of decoded transactions last changed. Among them, it finds the first point that shows more spilled bytes than its predecessor. The result is the time from that point to the newest point, or zero if there is no such point. The time before the spilled bytes first grew does not count, because the server may have been idle then.
+   *
+   * <p>This method considers only the points since the number of decoded transactions last changed.
+   * Among them, it finds the first point that shows more spilled bytes than its predecessor. The
+   * result is the time from that point to the newest point, or zero if there is no such point. The
+   * time before the spilled bytes first grew does not count, because the server may have been idle
+   * then.
    */
   Duration spilling() {
     SlotPoint before = null;

@@ -17,7 +17,9 @@ import org.outboxconnect.monitor.sample.Lsn;
  * restart LSN, each with the time of its last change, and the time since which the slot has been
  * inactive.
  *
- * <p>The saved times can still be used although the monitor was down for a while. If the slot has the same LSNs when the monitor starts again, they have not moved in the meantime, and the slot was not used.
+ * <p>The saved times can still be used although the monitor was down for a while. If the slot has
+ * the same LSNs when the monitor starts again, they have not moved in the meantime, and the slot
+ * was not used.
  */
 record SavedHistory(Continuity server, MinutePositions minutes, Map<String, TrackedValues> slots) {
 

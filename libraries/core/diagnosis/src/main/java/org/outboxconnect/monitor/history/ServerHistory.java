@@ -13,14 +13,18 @@ import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
- * The history of the monitor's polls of one server. The history is reset if the server is replaced, if its timeline changes, or if its end of WAL moves backward. Rates and ages that spanned such a change would be wrong.
+ * The history of the monitor's polls of one server. The history is reset if the server is replaced,
+ * if its timeline changes, or if its end of WAL moves backward. Rates and ages that spanned such a
+ * change would be wrong.
  *
  * <p>Not thread-safe: only the polling thread uses it.
  */
 public final class ServerHistory implements LagSource {
 
   /**
-   * A slot's consumer that lags by less than this many bytes counts as having confirmed all WAL. This tolerance is needed because even an idle slot's confirmed position stays slightly behind the end of WAL. In measurements, the gap was 56 to 408 bytes.
+   * A slot's consumer that lags by less than this many bytes counts as having confirmed all WAL.
+   * This tolerance is needed because even an idle slot's confirmed position stays slightly behind
+   * the end of WAL. In measurements, the gap was 56 to 408 bytes.
    */
   public static final long RESIDUE_BYTES = 1_024;
 
@@ -191,9 +195,13 @@ public final class ServerHistory implements LagSource {
   /**
    * {@inheritDoc}
    *
-   * <p>This method finds the latest poll at which the server's WAL had not yet grown beyond the confirmed position. The lag is the time since that poll. On an idle server, the WAL stays at the confirmed position, so the lag does not grow.
- *
- * <p>The history keeps one WAL position for each minute. If the confirmed position precedes all recorded positions, the result is the age of the oldest recorded minute, which is a lower bound of the real lag.
+   * <p>This method finds the latest poll at which the server's WAL had not yet grown beyond the
+   * confirmed position. The lag is the time since that poll. On an idle server, the WAL stays at
+   * the confirmed position, so the lag does not grow.
+   *
+   * <p>The history keeps one WAL position for each minute. If the confirmed position precedes all
+   * recorded positions, the result is the age of the oldest recorded minute, which is a lower bound
+   * of the real lag.
    */
   @Override
   public Optional<Duration> lag(Lsn confirmed, Lsn head, Instant now) {

@@ -13,10 +13,22 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.SlotStatistics;
 
 /**
- * Detects that a slot was dropped and recreated between two polls. {@code pg_replication_slots} shows neither a slot's age nor a unique ID. This class therefore relies on the slot's decoding statistics, which are reset when the slot is recreated.
- * On PostgreSQL 17 and later, that reset is immediate.
+ * Detects that a slot was dropped and recreated between two polls. {@code pg_replication_slots}
+ * shows neither a slot's age nor a unique ID. This class therefore relies on the slot's decoding
+ * statistics, which are reset when the slot is recreated. On PostgreSQL 17 and later, that reset is
+ * immediate.
  *
- * <p>The statistics also start over in two other cases, which must not be mistaken for a recreated slot: <ul> <li>Someone has reset the statistics manually. The server records the time of such a reset. <li>The server has crashed. The postmaster can survive a crash, so the server's start time does not always change. This class therefore recognizes a crash by two other signs. First, a crash resets all statistics, including those of the archiver and the tables. Second, a crash leaves the slot at the position that the last checkpoint saved, whereas a new slot starts at the end of WAL. </ul>
+ * <p>The statistics also start over in two other cases, which must not be mistaken for a recreated
+ * slot:
+ *
+ * <ul>
+ *   <li>Someone has reset the statistics manually. The server records the time of such a reset.
+ *   <li>The server has crashed. The postmaster can survive a crash, so the server's start time does
+ *       not always change. This class therefore recognizes a crash by two other signs. First, a
+ *       crash resets all statistics, including those of the archiver and the tables. Second, a
+ *       crash leaves the slot at the position that the last checkpoint saved, whereas a new slot
+ *       starts at the end of WAL.
+ * </ul>
  *
  * @param startedAt when the server started; null if unknown
  * @param statistics the slot's decoding statistics; null if unknown, and before PostgreSQL 17,
@@ -76,7 +88,10 @@ record SlotFingerprint(
   }
 
   /**
-   * Whether the new slot may have skipped events. That is the case if the new slot starts clearly beyond {@code from}, the old slot's confirmed LSN, or if one of these two positions is unknown. If the two positions are about the same, nothing was written in between, so no event can have been skipped.
+   * Whether the new slot may have skipped events. That is the case if the new slot starts clearly
+   * beyond {@code from}, the old slot's confirmed LSN, or if one of these two positions is unknown.
+   * If the two positions are about the same, nothing was written in between, so no event can have
+   * been skipped.
    */
   private boolean skips(@Nullable Lsn from) {
     return from == null || keptFrom == null || keptFrom.minus(from) > ServerHistory.RESIDUE_BYTES;

@@ -12,8 +12,11 @@ import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
- * The history of a slot. It records the slot's <em>distances</em> over the last half hour. A distance is the number of bytes between two LSNs, such as the size of the retained WAL or the lag (see {@link SlotPoint}). The history also records how long each of the slot's values, such as {@code restart_lsn}, has been unchanged. Here, the <em>consumer</em> is the client that reads the slot.
- * Not thread-safe: only the polling thread uses it.
+ * The history of a slot. It records the slot's <em>distances</em> over the last half hour. A
+ * distance is the number of bytes between two LSNs, such as the size of the retained WAL or the lag
+ * (see {@link SlotPoint}). The history also records how long each of the slot's values, such as
+ * {@code restart_lsn}, has been unchanged. Here, the <em>consumer</em> is the client that reads the
+ * slot. Not thread-safe: only the polling thread uses it.
  */
 public final class SlotHistory {
 
@@ -110,7 +113,10 @@ public final class SlotHistory {
   }
 
   /**
-   * How long a standby has seemed to lack a usable copy of an outbox's failover slot; zero if it does not seem to lack one. A failover slot is a logical slot that PostgreSQL copies to standbys. Call this method on the history of the standby's physical slot, not on that of the failover slot.
+   * How long a standby has seemed to lack a usable copy of an outbox's failover slot; zero if it
+   * does not seem to lack one. A failover slot is a logical slot that PostgreSQL copies to
+   * standbys. Call this method on the history of the standby's physical slot, not on that of the
+   * failover slot.
    */
   public Duration unsynced() {
     return marks.unsynced.value() == null ? Duration.ZERO : marks.unsynced.age(lastLook);

@@ -12,11 +12,18 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.WalSender;
 import org.outboxconnect.monitor.sample.WalStatus;
 
-/** A slot's values at the monitor's last poll, each with the time of its last change. The <i>consumer</i> is the client that reads the slot, such as a connector or a standby. Not thread-safe. */
+/**
+ * A slot's values at the monitor's last poll, each with the time of its last change. The
+ * <i>consumer</i> is the client that reads the slot, such as a connector or a standby. Not
+ * thread-safe.
+ */
 final class TrackedValues {
 
   /**
-   * How long PostgreSQL's statistics can take to count an insert into the outbox table. Suppose that a row is inserted, and the consumer confirms it before the statistics count it. When the count then rises, it looks as if a new row were waiting. A rise within this time after a confirmation is therefore not taken as a sign of waiting rows.
+   * How long PostgreSQL's statistics can take to count an insert into the outbox table. Suppose
+   * that a row is inserted, and the consumer confirms it before the statistics count it. When the
+   * count then rises, it looks as if a new row were waiting. A rise within this time after a
+   * confirmation is therefore not taken as a sign of waiting rows.
    */
   private static final Duration STATISTICS_DELAY = Duration.ofSeconds(60);
 
@@ -59,7 +66,11 @@ final class TrackedValues {
   final LastChange<Boolean> unused = new LastChange<>();
 
   /**
-   * Tracks how long a standby has seemed to lack a usable copy of a failover slot. A failover slot is a logical slot that PostgreSQL copies to standbys. This field belongs to the physical slot through which the standby replicates. While the copy seems to be missing or unusable, the value is the physical slot's catalog_xmin, or 0 if that slot has none. At all other times the value is null.
+   * Tracks how long a standby has seemed to lack a usable copy of a failover slot. A failover slot
+   * is a logical slot that PostgreSQL copies to standbys. This field belongs to the physical slot
+   * through which the standby replicates. While the copy seems to be missing or unusable, the value
+   * is the physical slot's catalog_xmin, or 0 if that slot has none. At all other times the value
+   * is null.
    */
   final LastChange<Long> unsynced = new LastChange<>();
 

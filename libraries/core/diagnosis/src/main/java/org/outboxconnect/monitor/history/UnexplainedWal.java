@@ -14,10 +14,13 @@ public final class UnexplainedWal {
   private UnexplainedWal() {}
 
   /**
-   * Returns by how many bytes the WAL directory is larger than expected. The expected size is an estimate of the WAL that slots, checkpoints and {@code wal_keep_size} retain. The estimate is inexact, so this method reports an excess only if the directory is more than twice as large as the estimate.
+   * Returns by how many bytes the WAL directory is larger than expected. The expected size is an
+   * estimate of the WAL that slots, checkpoints and {@code wal_keep_size} retain. The estimate is
+   * inexact, so this method reports an excess only if the directory is more than twice as large as
+   * the estimate.
    *
-   * @return zero if the directory is at most twice as large as the estimate; empty if the directory's size or the settings could not be
-   *     read
+   * @return zero if the directory is at most twice as large as the estimate; empty if the
+   *     directory's size or the settings could not be read
    */
   public static Optional<Long> bytes(ServerSample sample) {
     Optional<Settings> settings = sample.around().settings().value();

@@ -40,17 +40,24 @@ public final class Unpublished {
       case RETAINED ->
           behind.map(age -> kept.filter(other -> other.compareTo(age) > 0).orElse(age));
       case TRANSIENT -> Stream.concat(kept.stream(), behind.stream()).max(naturalOrder());
-      // The mode CDC stands for any write mode, so in both of these modes an event can be a logical decoding message. The age of a message is unknown, and only the age of fallback rows is known. If there are no fallback rows, the result is unknown rather than zero, because a message may still be waiting.
+      // The mode CDC stands for any write mode, so in both of these modes an event can be a logical
+      // decoding message. The age of a message is unknown, and only the age of fallback rows is
+      // known. If there are no fallback rows, the result is unknown rather than zero, because a
+      // message may still be waiting.
       case WAL_MESSAGE, CDC -> kept.filter(age -> !age.isZero());
     };
   }
 
   /**
-   * Age of the oldest event that waits for the relay to read it from the slot. Fallback rows do not count. The age is normally the delay that the relay reports. If the relay reports no delay, the way to find the age depends on the write mode:
+   * Age of the oldest event that waits for the relay to read it from the slot. Fallback rows do not
+   * count. The age is normally the delay that the relay reports. If the relay reports no delay, the
+   * way to find the age depends on the write mode:
    *
    * <ul>
    *   <li>{@code RETAINED} rows stay in the table, so their age is read from the table.
-   *   <li>{@code TRANSIENT} rows are deleted at once, so their age has to be estimated. The estimate is the time for which the table's count of inserts has grown while the relay has confirmed nothing to the slot.
+   *   <li>{@code TRANSIENT} rows are deleted at once, so their age has to be estimated. The
+   *       estimate is the time for which the table's count of inserts has grown while the relay has
+   *       confirmed nothing to the slot.
    *   <li>Logical decoding messages leave no trace in the table, so their age is unknown.
    * </ul>
    *
@@ -60,7 +67,11 @@ public final class Unpublished {
    */
   public static Optional<Duration> behindSlot(OutboxSample outbox, @Nullable SlotHistory slot) {
     if (outbox.progress().isPresent()) {
-      // The relay reports one delay for the whole outbox. In two cases, this slot may not be the cause. First, a sharded outbox has several slots, and its delay is that of the slowest shard. Second, the delay includes held events, which do not wait for the slot. In both cases, cap the delay at the time since the relay last confirmed a new position to this slot.
+      // The relay reports one delay for the whole outbox. In two cases, this slot may not be the
+      // cause. First, a sharded outbox has several slots, and its delay is that of the slowest
+      // shard. Second, the delay includes held events, which do not wait for the slot. In both
+      // cases, cap the delay at the time since the relay last confirmed a new position to this
+      // slot.
       boolean isOfSlot = outbox.slots().size() == 1 && !outbox.progress().get().holdsEvents();
       return outbox
           .progress()

@@ -41,7 +41,8 @@ public record Checkup(Look look, List<Finding> findings) {
   /**
    * Polls a database once, on a connection of its own.
    *
-   * @param captures the settings that decide what each Debezium connector captures, as far as the caller knows them. The key is the name of the connector's slot
+   * @param captures the settings that decide what each Debezium connector captures, as far as the
+   *     caller knows them. The key is the name of the connector's slot
    */
   public static Reading<Checkup> of(
       ServerAccess access, Map<String, Capture> captures, InstantSource clock) {

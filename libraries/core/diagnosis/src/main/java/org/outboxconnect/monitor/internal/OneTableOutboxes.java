@@ -17,9 +17,12 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
  * Finds the slot that relays each outbox table of a one-table setup. That setup has no registry in
- * which the slot could be looked up. This class infers the slot from the table's own publication instead. A table's <i>own publication</i> is a publication that lists that table and no other.
+ * which the slot could be looked up. This class infers the slot from the table's own publication
+ * instead. A table's <i>own publication</i> is a publication that lists that table and no other.
  *
- * <p>If the slot or the publication is dropped, that inference can fail. This class therefore remembers the slots that it found in the previous poll. The monitor then still expects the slot and its publication, and raises an alert. Not thread-safe.
+ * <p>If the slot or the publication is dropped, that inference can fail. This class therefore
+ * remembers the slots that it found in the previous poll. The monitor then still expects the slot
+ * and its publication, and raises an alert. Not thread-safe.
  */
 final class OneTableOutboxes {
   private List<OutboxWatch> previous = List.of();
@@ -77,9 +80,15 @@ final class OneTableOutboxes {
   }
 
   /**
-   * Finds the slot of a Debezium connector that reads the table's own publication. <p>If the database has only one outbox table, a connector also matches if it has the heartbeat query of the one-table preset. This second rule finds the connector even if the publication is missing, so that the monitor notices the missing publication.
- *
- * <p>Several connectors may match, because publications of other databases can have the same name. This method ignores a connector whose slot is in another database. Among the remaining connectors, it prefers one whose slot exists.
+   * Finds the slot of a Debezium connector that reads the table's own publication.
+   *
+   * <p>If the database has only one outbox table, a connector also matches if it has the heartbeat
+   * query of the one-table preset. This second rule finds the connector even if the publication is
+   * missing, so that the monitor notices the missing publication.
+   *
+   * <p>Several connectors may match, because publications of other databases can have the same
+   * name. This method ignores a connector whose slot is in another database. Among the remaining
+   * connectors, it prefers one whose slot exists.
    */
   private static Optional<OutboxSample> fromConnector(
       StandaloneTable table, ServerSample sample, Map<String, Capture> captures) {
@@ -121,7 +130,10 @@ final class OneTableOutboxes {
   }
 
   /**
-   * Handles a table whose database has no logical slot at all. Nothing can then read the table's publication, so this method returns the table as an outbox whose slot is missing. The real name of the slot is unknown, so the slot is reported under the publication's name. Because that name is only a guess, it is not remembered for later polls.
+   * Handles a table whose database has no logical slot at all. Nothing can then read the table's
+   * publication, so this method returns the table as an outbox whose slot is missing. The real name
+   * of the slot is unknown, so the slot is reported under the publication's name. Because that name
+   * is only a guess, it is not remembered for later polls.
    */
   private static Optional<OutboxSample> withoutAnySlot(StandaloneTable table, ServerSample sample) {
     return sample.slots().stream().anyMatch(slot -> isIn(slot, table))

@@ -26,9 +26,10 @@ import org.outboxconnect.monitor.verdict.ReleasedEvents;
 import org.outboxconnect.monitor.verdict.SlotAssessment;
 
 /**
- * Turns each sample into a {@link Look}. A sample holds the raw data of one poll of a server. The {@code Look} adds the diagnoses and trends that the monitor shows. Call {@code process} once per sample, in
- * the order of the polls. All slots are recorded and assessed, but the result contains only the
- * slots that {@code isShown} accepts. Not thread-safe.
+ * Turns each sample into a {@link Look}. A sample holds the raw data of one poll of a server. The
+ * {@code Look} adds the diagnoses and trends that the monitor shows. Call {@code process} once per
+ * sample, in the order of the polls. All slots are recorded and assessed, but the result contains
+ * only the slots that {@code isShown} accepts. Not thread-safe.
  */
 public final class SampleProcessor {
 
@@ -93,7 +94,9 @@ public final class SampleProcessor {
   }
 
   /**
-   * Adds the WAL written since the previous sample to the total. Nothing is added if {@code broken} is true. That value means that the history was just discarded, because the earlier samples cannot be compared with this one. For example, the server may have been restored or replaced.
+   * Adds the WAL written since the previous sample to the total. Nothing is added if {@code broken}
+   * is true. That value means that the history was just discarded, because the earlier samples
+   * cannot be compared with this one. For example, the server may have been restored or replaced.
    */
   private void count(Lsn now, boolean broken) {
     Lsn before = head;

@@ -15,7 +15,10 @@ public final class StoreStatus {
   private StoreStatus() {}
 
   /**
-   * Converts the status of one outbox. Three fields of the result are always left empty: the slots, the description of a problem, and the possible gap. Stores other than PostgreSQL have no values for these fields. For PostgreSQL, {@link OutboxAdmin} reports problems and gaps separately, as findings.
+   * Converts the status of one outbox. Three fields of the result are always left empty: the slots,
+   * the description of a problem, and the possible gap. Stores other than PostgreSQL have no values
+   * for these fields. For PostgreSQL, {@link OutboxAdmin} reports problems and gaps separately, as
+   * findings.
    */
   public static RelayStatus of(String table, OutboxAdmin.Status status) {
     OutboxAdmin.Relay relay = status.relay();

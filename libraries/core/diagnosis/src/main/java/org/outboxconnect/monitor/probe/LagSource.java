@@ -10,7 +10,8 @@ import org.outboxconnect.monitor.sample.Lsn;
 public interface LagSource {
 
   /**
-   * Returns the age of the oldest WAL that the slot has not confirmed. This is the time that has passed since the server's WAL ended at the LSN {@code confirmed}.
+   * Returns the age of the oldest WAL that the slot has not confirmed. This is the time that has
+   * passed since the server's WAL ended at the LSN {@code confirmed}.
    *
    * @param confirmed the slot's confirmed LSN
    * @param head the server's end of WAL

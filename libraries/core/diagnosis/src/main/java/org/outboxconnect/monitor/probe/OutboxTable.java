@@ -125,9 +125,15 @@ record OutboxTable(String schema, String table) {
   }
 
   /**
-   * Counts the rows whose {@code published_at} is null. The rows are read oldest first, because the age of the oldest row matters most.
- *
- * <p>The monitor uses this method for two kinds of outbox, in which a null proves that the row is waiting. The first kind has a polling relay, which sets {@code published_at} on each row that it publishes. The second kind uses the write mode {@code TRANSIENT} or {@code WAL_MESSAGE}, which normally leave no rows. In such an outbox, the rows with a null are the fallback rows. The rows that {@code outbox_write} inserts and deletes at once already have {@code published_at} set.
+   * Counts the rows whose {@code published_at} is null. The rows are read oldest first, because the
+   * age of the oldest row matters most.
+   *
+   * <p>The monitor uses this method for two kinds of outbox, in which a null proves that the row is
+   * waiting. The first kind has a polling relay, which sets {@code published_at} on each row that
+   * it publishes. The second kind uses the write mode {@code TRANSIENT} or {@code WAL_MESSAGE},
+   * which normally leave no rows. In such an outbox, the rows with a null are the fallback rows.
+   * The rows that {@code outbox_write} inserts and deletes at once already have {@code
+   * published_at} set.
    *
    * @param status the outbox's row in {@code outbox_status}; null if no registry lists the outbox
    */
@@ -144,7 +150,10 @@ record OutboxTable(String schema, String table) {
   }
 
   /**
-   * Counts the rows that the CDC relay has yet to publish. With CDC, {@code published_at} is set only some time after a row was published, so a null in that column does not prove that the row is waiting. {@code lag} is the age of the oldest WAL that the relay has not confirmed to its slot. A row that is older than {@code lag} is taken to be published, and is not counted.
+   * Counts the rows that the CDC relay has yet to publish. With CDC, {@code published_at} is set
+   * only some time after a row was published, so a null in that column does not prove that the row
+   * is waiting. {@code lag} is the age of the oldest WAL that the relay has not confirmed to its
+   * slot. A row that is older than {@code lag} is taken to be published, and is not counted.
    */
   Reading<WaitingRows> behindSlot(Session session, Duration lag) {
     return session.ask(open -> waiting(open, Long.MIN_VALUE, lag, "DESC"), PRIVILEGES);

@@ -19,7 +19,10 @@ import org.outboxconnect.schema.internal.admin.PostgresInboxAdmin;
 import org.outboxconnect.schema.internal.admin.PostgresStatus;
 
 /**
- * Discovers the outboxes and inboxes of a database. If the outboxes' status cannot be read, for example because a table is locked, this class keeps the outboxes from the last successful read. Otherwise the outboxes would disappear, and a firing alert about one of them would look resolved. Not thread-safe.
+ * Discovers the outboxes and inboxes of a database. If the outboxes' status cannot be read, for
+ * example because a table is locked, this class keeps the outboxes from the last successful read.
+ * Otherwise the outboxes would disappear, and a firing alert about one of them would look resolved.
+ * Not thread-safe.
  */
 final class RegistryProbe {
 
@@ -164,7 +167,11 @@ final class RegistryProbe {
             row.instances("instances"),
             home.roleSuffix(),
             row.has("unfinished_check") ? row.textOrNull("unfinished_check") : null);
-    // Decide whether to watch the outbox as CDC or as polled. If the registry lists the kind of relay as "cdc" or "polling", use that kind. If the kind is "unknown", the outbox counts as CDC if its table is in the publication. If the kind is "switching", the outbox's slot must exist as well. In the remaining cases, the outbox's rows are assumed to wait in the table, as with polling.
+    // Decide whether to watch the outbox as CDC or as polled. If the registry lists the kind of
+    // relay as "cdc" or "polling", use that kind. If the kind is "unknown", the outbox counts as
+    // CDC if its table is in the publication. If the kind is "switching", the outbox's slot must
+    // exist as well. In the remaining cases, the outbox's rows are assumed to wait in the table, as
+    // with polling.
     boolean cdc =
         status.isCdc()
             || (!status.isPolling()

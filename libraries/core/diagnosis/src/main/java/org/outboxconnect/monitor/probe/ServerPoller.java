@@ -26,12 +26,16 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
 import org.outboxconnect.monitor.watch.ServerAccess;
 
 /**
- * Polls one server over one connection. The poller connects on demand, and reconnects after an error.
+ * Polls one server over one connection. The poller connects on demand, and reconnects after an
+ * error.
  *
- * <p>A broken connection can leave its backend process running on the server. After reconnecting, the poller tries to terminate that backend, and does not resume polling until the backend has exited. Otherwise, each poll could leave another backend behind.
+ * <p>A broken connection can leave its backend process running on the server. After reconnecting,
+ * the poller tries to terminate that backend, and does not resume polling until the backend has
+ * exited. Otherwise, each poll could leave another backend behind.
  *
- * <p>Only one thread at a time may use a poller. If a poll is due while the previous poll is still running, the new poll is skipped, never queued. The driver limits connecting to five seconds, and {@link
- * #DEADLINE} limits the rest of a poll.
+ * <p>Only one thread at a time may use a poller. If a poll is due while the previous poll is still
+ * running, the new poll is skipped, never queued. The driver limits connecting to five seconds, and
+ * {@link #DEADLINE} limits the rest of a poll.
  */
 public final class ServerPoller implements AutoCloseable {
 
@@ -70,8 +74,8 @@ public final class ServerPoller implements AutoCloseable {
    *
    * @param server what to poll
    * @param outboxes the outboxes in the database that the server's URL names
- * @param clock says when a sample was taken
- * @param walDirectoryInterval the time between two measurements of the WAL directory's size. The
+   * @param clock says when a sample was taken
+   * @param walDirectoryInterval the time between two measurements of the WAL directory's size. The
    *     polls in between report the last measured size
    */
   public ServerPoller(
@@ -151,7 +155,10 @@ public final class ServerPoller implements AutoCloseable {
   }
 
   /**
-   * Runs {@code work}, and aborts the connection if the work exceeds the deadline, whatever the work is waiting for. A statement's own timeouts are enforced by the server, so they do not help if the server stops responding. This deadline is enforced by a timer in the monitor, so it works even then.
+   * Runs {@code work}, and aborts the connection if the work exceeds the deadline, whatever the
+   * work is waiting for. A statement's own timeouts are enforced by the server, so they do not help
+   * if the server stops responding. This deadline is enforced by a timer in the monitor, so it
+   * works even then.
    */
   private <T> Reading<T> withinDeadline(Session current, Probe<Reading<T>> work) {
     AtomicBoolean passed = new AtomicBoolean();
@@ -219,7 +226,9 @@ public final class ServerPoller implements AutoCloseable {
   }
 
   /**
-   * Returns the age of the WAL that a slot has not confirmed. A query compares this age with the current age of the outbox's rows. Both ages must refer to the same moment, so this method measures the WAL's age at the current time, not at the start of the poll.
+   * Returns the age of the WAL that a slot has not confirmed. A query compares this age with the
+   * current age of the outbox's rows. Both ages must refer to the same moment, so this method
+   * measures the WAL's age at the current time, not at the start of the poll.
    */
   private Optional<Duration> lag(String name, PositionedSlots slots, LagSource lags) {
     return slots.slots().stream()

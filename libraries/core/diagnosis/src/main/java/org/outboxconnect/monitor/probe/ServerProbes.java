@@ -61,7 +61,17 @@ final class ServerProbes {
   }
 
   /**
-   * Reads whether commits are blocked because they wait for synchronous standbys. Either of two checks can show this: <ul> <li>Too few standbys are streaming. This check finds nothing if the monitor's own role has a {@code synchronous_commit} setting that does not wait for standbys, although the services may use a different setting. <li>A COMMIT of any session has taken ten seconds, and is waiting for a standby. This check does not depend on the monitor's {@code synchronous_commit}, and also detects a standby that is connected but stuck. </ul>
+   * Reads whether commits are blocked because they wait for synchronous standbys. Either of two
+   * checks can show this:
+   *
+   * <ul>
+   *   <li>Too few standbys are streaming. This check finds nothing if the monitor's own role has a
+   *       {@code synchronous_commit} setting that does not wait for standbys, although the services
+   *       may use a different setting.
+   *   <li>A COMMIT of any session has taken ten seconds, and is waiting for a standby. This check
+   *       does not depend on the monitor's {@code synchronous_commit}, and also detects a standby
+   *       that is connected but stuck.
+   * </ul>
    */
   static boolean lacksStandbys(Session session) throws SQLException {
     return SynchronousStandbys.lacking(session.connection()).isPresent()
@@ -206,11 +216,16 @@ final class ServerProbes {
   }
 
   /**
-   * Writes a transactional logical decoding message, and returns the message's LSN. The canary uses this method if it is configured to write a message instead of noting the end of the WAL. Even a read-only session may write such a message.
- *
- * <p>The canary waits until the connector has confirmed the returned LSN. The LSN of the commit would not be suitable, because a connector that has processed the message may confirm a position that is still before the end of the message's transaction.
- *
- * <p>The commit does not wait for a synchronous standby, so that a missing standby does not stall the poll.
+   * Writes a transactional logical decoding message, and returns the message's LSN. The canary uses
+   * this method if it is configured to write a message instead of noting the end of the WAL. Even a
+   * read-only session may write such a message.
+   *
+   * <p>The canary waits until the connector has confirmed the returned LSN. The LSN of the commit
+   * would not be suitable, because a connector that has processed the message may confirm a
+   * position that is still before the end of the message's transaction.
+   *
+   * <p>The commit does not wait for a synchronous standby, so that a missing standby does not stall
+   * the poll.
    */
   static Lsn emit(Session session, String prefix, String text) throws SQLException {
     return session.one(

@@ -10,12 +10,15 @@ import org.outboxconnect.monitor.sample.ServerPosition;
 import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
- * Reads the slots, their walsenders and the server's WAL position. One statement reads all of them, so that the distances between their LSNs are consistent. The statement works on a primary and on a standby, and
- * needs no privilege. Without {@code pg_read_all_stats}, however, the server hides the walsenders.
+ * Reads the slots, their walsenders and the server's WAL position. One statement reads all of them,
+ * so that the distances between their LSNs are consistent. The statement works on a primary and on
+ * a standby, and needs no privilege. Without {@code pg_read_all_stats}, however, the server hides
+ * the walsenders.
  *
- * <p>The <em>head</em> is the server's end of WAL. On a standby, the head is the position up to which WAL has been received, or the position up to which it has been replayed, whichever is greater. The received position alone is not enough, because it is unknown
- * if the standby does not stream WAL, and can be behind the replayed position just after the
- * standby has started.
+ * <p>The <em>head</em> is the server's end of WAL. On a standby, the head is the position up to
+ * which WAL has been received, or the position up to which it has been replayed, whichever is
+ * greater. The received position alone is not enough, because it is unknown if the standby does not
+ * stream WAL, and can be behind the replayed position just after the standby has started.
  *
  * <p>On Amazon Aurora, {@code pg_current_wal_lsn()} fails unless logical replication is enabled.
  * The position of the last checkpoint is then used as the head.

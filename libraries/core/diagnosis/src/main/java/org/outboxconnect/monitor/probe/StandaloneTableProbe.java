@@ -42,7 +42,8 @@ final class StandaloneTableProbe {
 
   /**
    * Returns the tables of a one-table setup. The result is empty for a database with the full
-   * installation, because the registry describes the outboxes of such a database. The result is also empty on a standby.
+   * installation, because the registry describes the outboxes of such a database. The result is
+   * also empty on a standby.
    */
   List<StandaloneTable> read(Session session, Discovery registry, boolean standby) {
     if (registry.installed() || standby) {

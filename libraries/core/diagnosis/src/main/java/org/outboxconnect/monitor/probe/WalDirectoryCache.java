@@ -32,7 +32,9 @@ final class WalDirectoryCache {
     }
     Reading<WalDirectory> found = session.ask(ServerProbes::walDirectory);
     boolean failed = found.whyUnknown().filter(Reason.FAILED::equals).isPresent();
-    // If a privilege is missing or the query has timed out, cache that outcome like a result, so that the query is not retried before the interval has passed. After any other error, cache nothing, so that the next poll retries the query.
+    // If a privilege is missing or the query has timed out, cache that outcome like a result, so
+    // that the query is not retried before the interval has passed. After any other error, cache
+    // nothing, so that the next poll retries the query.
     last = failed ? null : found;
     taken = now;
     return found;

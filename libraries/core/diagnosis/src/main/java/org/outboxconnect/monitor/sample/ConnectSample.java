@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
  * @param connector its name
  * @param state the state of the connector itself, for example {@code RUNNING}
  * @param tasks its tasks
- * @param committed the offset that Connect has stored; null if unknown. A connector normally confirms only stored offsets to its slot, so a slot that is ahead of this offset may have skipped events. However, {@code lsn.flush.mode} can let the JDBC driver confirm positions by itself. The slot may then legitimately be ahead, so the value is null with such a setting too
+ * @param committed the offset that Connect has stored; null if unknown. A connector normally
+ *     confirms only stored offsets to its slot, so a slot that is ahead of this offset may have
+ *     skipped events. However, {@code lsn.flush.mode} can let the JDBC driver confirm positions by
+ *     itself. The slot may then legitimately be ahead, so the value is null with such a setting too
  * @param rivals other connectors that name the same slot
  * @param capture the settings that decide what Debezium's {@code PostgresConnector} captures; null
  *     for the connectors of Outbox Connect, and if unknown

@@ -3,7 +3,8 @@ package org.outboxconnect.monitor.sample;
 import java.time.Duration;
 
 /**
- * Summarizes one consumer's rows in the table {@code inbox_parked}. Each row stands for a dead letter, or for a record that waits behind a dead letter.
+ * Summarizes one consumer's rows in the table {@code inbox_parked}. Each row stands for a dead
+ * letter, or for a record that waits behind a dead letter.
  *
  * @param schema the schema of the inbox
  * @param consumer the consumer's name

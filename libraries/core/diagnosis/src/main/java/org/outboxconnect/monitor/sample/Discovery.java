@@ -10,7 +10,9 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
  * @param installed whether the database has the full installation, in any version of its SQL schema
  * @param outboxes the number of rows in {@code outbox_status}, or why they were not read
  * @param deadLetters one entry for each consumer that has dead letters
- * @param elsewhere another database on the same server that seems to have an outbox, because the name of one of its slots contains "outbox". The value is null if there is no such database, or if this database has an outbox or an inbox
+ * @param elsewhere another database on the same server that seems to have an outbox, because the
+ *     name of one of its slots contains "outbox". The value is null if there is no such database,
+ *     or if this database has an outbox or an inbox
  * @param standaloneTables the tables that can belong to a one-table setup
  */
 public record Discovery(

@@ -17,7 +17,10 @@ public record Lsn(long bytes) implements Comparable<Lsn> {
     }
   }
 
-  /** Returns how many bytes this position lies after {@code other}. The result is negative if this position lies before {@code other}. */
+  /**
+   * Returns how many bytes this position lies after {@code other}. The result is negative if this
+   * position lies before {@code other}.
+   */
   public long minus(Lsn other) {
     return bytes - other.bytes;
   }

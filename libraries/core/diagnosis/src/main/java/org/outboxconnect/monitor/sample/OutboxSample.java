@@ -63,7 +63,10 @@ public record OutboxSample(
   }
 
   /**
-   * Returns {@code status} if it shows the progress of the relay that the monitor watches. That requires two things. First, the status must contain the relay's delay, which older connectors do not report. Second, the status must list the watched slot, or must name a polling relay if the monitor watches no slot for this outbox.
+   * Returns {@code status} if it shows the progress of the relay that the monitor watches. That
+   * requires two things. First, the status must contain the relay's delay, which older connectors
+   * do not report. Second, the status must list the watched slot, or must name a polling relay if
+   * the monitor watches no slot for this outbox.
    */
   public Optional<RelayStatus> progress() {
     return Optional.ofNullable(status)
@@ -74,10 +77,12 @@ public record OutboxSample(
   }
 
   /**
-   * The fallback rows, which stayed in the table because no slot was usable when they were written. The connector {@code OutboxCdcSource} publishes them by itself once a slot works again. With another CDC relay, an operator has to run {@code outboxctl recover}.
- *
- * <p>The result is empty if the fallback rows are unknown. It is also
-   * empty with polling and in a one-table setup, which have no fallback rows.
+   * The fallback rows, which stayed in the table because no slot was usable when they were written.
+   * The connector {@code OutboxCdcSource} publishes them by itself once a slot works again. With
+   * another CDC relay, an operator has to run {@code outboxctl recover}.
+   *
+   * <p>The result is empty if the fallback rows are unknown. It is also empty with polling and in a
+   * one-table setup, which have no fallback rows.
    */
   public Optional<WaitingRows> kept() {
     return switch (watch.mode()) {

@@ -30,7 +30,9 @@ import org.outboxconnect.schema.internal.OutboxProblem;
  *     it holds
  * @param roleSuffix the suffix of the installation's role names, such as {@code _shop} in {@code
  *     outbox_monitor_shop}; empty if the names have no suffix
- * @param unfinishedCheck the code of a problem, such as {@code rows_missed}, that has been neither found nor ruled out, because the relay is still searching a backlog of rows for it. No action is needed. Null if no search is unfinished
+ * @param unfinishedCheck the code of a problem, such as {@code rows_missed}, that has been neither
+ *     found nor ruled out, because the relay is still searching a backlog of rows for it. No action
+ *     is needed. Null if no search is unfinished
  */
 public record RelayStatus(
     String home,
@@ -215,7 +217,9 @@ public record RelayStatus(
   }
 
   /**
-   * Whether the relay has read events from the slot but has parked or held them. Held events, including those that wait behind a parked event, count toward the outbox's delay although the slot has delivered them. The delay then does not show how far the slot is behind.
+   * Whether the relay has read events from the slot but has parked or held them. Held events,
+   * including those that wait behind a parked event, count toward the outbox's delay although the
+   * slot has delivered them. The delay then does not show how far the slot is behind.
    */
   public boolean holdsEvents() {
     return !isPolling()

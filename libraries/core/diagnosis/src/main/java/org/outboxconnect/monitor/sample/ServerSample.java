@@ -146,8 +146,11 @@ public record ServerSample(
   }
 
   /**
-   * Assesses whether a standby has usable copies of the outboxes' failover slots. A failover slot is a logical slot that PostgreSQL copies to standbys, so that the slot survives a failover. The assessment uses only this sample, which must be from the primary.
- * @param standby the physical slot through which the standby replicates
+   * Assesses whether a standby has usable copies of the outboxes' failover slots. A failover slot
+   * is a logical slot that PostgreSQL copies to standbys, so that the slot survives a failover. The
+   * assessment uses only this sample, which must be from the primary.
+   *
+   * @param standby the physical slot through which the standby replicates
    */
   public StandbyCopy copyOn(SlotSample standby) {
     String listed = around.knownSettings().text("synchronized_standby_slots").orElse("");

@@ -78,7 +78,9 @@ public record SlotSample(
       @Nullable Boolean failoverReplayed) {
 
     /**
-     * Creates an instance whose {@code catalogXmin}, {@code failoverXminAge} and {@code failoverReplayed} are null. Those three components are needed only to check whether a standby has a copy of a failover slot.
+     * Creates an instance whose {@code catalogXmin}, {@code failoverXminAge} and {@code
+     * failoverReplayed} are null. Those three components are needed only to check whether a standby
+     * has a copy of a failover slot.
      */
     public Holds(
         @Nullable Lsn restart,
@@ -141,7 +143,9 @@ public record SlotSample(
     return isLost() ? null : holds.restart();
   }
 
-  /** Whether this slot is a standby's copy of a slot on the primary. Nobody reads from such a copy. */
+  /**
+   * Whether this slot is a standby's copy of a slot on the primary. Nobody reads from such a copy.
+   */
   public boolean isSyncedCopy() {
     return Boolean.TRUE.equals(flags.synced());
   }

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param spilledTransactions transactions that were too large for memory
  * @param spilledBytes bytes written to disk for them; rises while such a transaction is still open
- * @param streamedBytes bytes that were streamed to the slot's reader while their transaction was still
- *     open
+ * @param streamedBytes bytes that were streamed to the slot's reader while their transaction was
+ *     still open
  * @param totalTransactions transactions decoded and handed to the slot's output plugin
  * @param totalBytes the size of those transactions
  * @param reset when the statistics were reset manually; null if never

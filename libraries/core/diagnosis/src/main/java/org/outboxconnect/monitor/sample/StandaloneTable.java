@@ -6,13 +6,16 @@ import org.outboxconnect.monitor.watch.OutboxMode;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
- * A table with the columns of the one-table setup, in a database without the full installation. Such a database has no registry, so it does not record through which slot the table's events are read.
+ * A table with the columns of the one-table setup, in a database without the full installation.
+ * Such a database has no registry, so it does not record through which slot the table's events are
+ * read.
  *
  * @param database the database that contains the table
  * @param schema the table's schema, without quotes
  * @param table the table's name, without quotes
  * @param statistics PostgreSQL's statistics of the table
- * @param publications all publications of the database. Each entry says whether the publication includes this table, and whether it publishes inserts
+ * @param publications all publications of the database. Each entry says whether the publication
+ *     includes this table, and whether it publishes inserts
  * @param ownPublications the names of the publications that list this table and no other
  */
 public record StandaloneTable(

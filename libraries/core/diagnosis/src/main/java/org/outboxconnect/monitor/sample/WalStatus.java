@@ -3,7 +3,9 @@ package org.outboxconnect.monitor.sample;
 import java.util.Locale;
 
 /**
- * The server's {@code wal_status} of a slot. The status does not show the slot's <i>headroom</i>, which is how much more WAL can be written before the slot is lost. For example, a stalled slot can go from {@code EXTENDED} to {@code LOST} between two polls of the monitor.
+ * The server's {@code wal_status} of a slot. The status does not show the slot's <i>headroom</i>,
+ * which is how much more WAL can be written before the slot is lost. For example, a stalled slot
+ * can go from {@code EXTENDED} to {@code LOST} between two polls of the monitor.
  */
 public enum WalStatus {
   /** The slot's WAL is within {@code max_wal_size}. This says nothing about its headroom. */

@@ -26,7 +26,9 @@ public record ConnectorStatus(
     @Nullable String absentAt) {
 
   /**
-   * The placeholder for a connector name that is not known. The monitor can discover a cluster's connectors by itself. If that discovery has a problem, the monitor reports the problem in an additional {@code ConnectorStatus} that has this connector name.
+   * The placeholder for a connector name that is not known. The monitor can discover a cluster's
+   * connectors by itself. If that discovery has a problem, the monitor reports the problem in an
+   * additional {@code ConnectorStatus} that has this connector name.
    */
   public static final String UNIDENTIFIED = "(unidentified)";
 

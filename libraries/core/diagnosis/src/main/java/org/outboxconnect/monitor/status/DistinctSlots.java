@@ -19,7 +19,11 @@ import org.outboxconnect.monitor.verdict.SlotAssessment;
 final class DistinctSlots {
 
   /**
-   * Ranks the reports about one slot, so that the most relevant report is kept. It prefers a report from a poll that is recent enough to rely on. Next, it prefers a report from a database that has an outbox that uses the slot. Last, it prefers a report in which the slot is {@linkplain SlotAssessment#expected() expected}, for example because the monitor's configuration names the slot. In a tie, the report of the first configured server wins.
+   * Ranks the reports about one slot, so that the most relevant report is kept. It prefers a report
+   * from a poll that is recent enough to rely on. Next, it prefers a report from a database that
+   * has an outbox that uses the slot. Last, it prefers a report in which the slot is {@linkplain
+   * SlotAssessment#expected() expected}, for example because the monitor's configuration names the
+   * slot. In a tie, the report of the first configured server wins.
    */
   private static final Comparator<SlotStatus> RELEVANCE =
       Comparator.comparing((SlotStatus slot) -> !slot.stale())

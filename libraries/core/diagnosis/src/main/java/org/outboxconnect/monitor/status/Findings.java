@@ -87,7 +87,8 @@ final class Findings {
     Look look = server.look();
     Subject subject = Subject.of(server.server());
     // Report the server as unreachable once its last successful poll is too old. A server that has
-    // never answered has no such poll, so it is reported after a number of failed polls instead. The limit is STALE_INTERVALS in both cases, counted in poll intervals or in failed polls.
+    // never answered has no such poll, so it is reported after a number of failed polls instead.
+    // The limit is STALE_INTERVALS in both cases, counted in poll intervals or in failed polls.
     if (look == null
         ? server.failedPolls() >= ServerStatus.STALE_INTERVALS
         : server.isStale(status.at(), status.pollInterval())) {

@@ -76,7 +76,9 @@ public record Incident(Finding cause, List<Finding> effects) {
   }
 
   /**
-   * Whether one finding can be the cause of another. A finding about one outbox can explain another finding about the same outbox. It can explain a finding about a slot or connector only if no other outbox shares that slot or connector.
+   * Whether one finding can be the cause of another. A finding about one outbox can explain another
+   * finding about the same outbox. It can explain a finding about a slot or connector only if no
+   * other outbox shares that slot or connector.
    */
   private static boolean mayAffect(Finding cause, Finding effect, MonitorStatus status) {
     return cause.outbox() == null

@@ -13,7 +13,10 @@ import org.outboxconnect.monitor.sample.RelayStatus;
 import org.outboxconnect.monitor.verdict.ConnectorRules;
 
 /**
- * Reports connectors that are missing. It is not enough that Kafka Connect has no connector of the expected name, because the monitor may have been given a wrong name. A connector is therefore reported only if, in addition, nothing reads its slot or its polled outbox. The subject of the finding is that slot or outbox.
+ * Reports connectors that are missing. It is not enough that Kafka Connect has no connector of the
+ * expected name, because the monitor may have been given a wrong name. A connector is therefore
+ * reported only if, in addition, nothing reads its slot or its polled outbox. The subject of the
+ * finding is that slot or outbox.
  */
 final class MissingConnectors {
 
@@ -68,7 +71,10 @@ final class MissingConnectors {
    * Returns the missing connector that should read the slot. If {@code slot} is null, it returns
    * the missing polling connector.
    *
-   * <p>The method considers the server's monitored connectors that have this slot. It also considers those whose slot and state are both unknown, because they might have this slot. It returns one of these candidates only if Kafka Connect has reported all of them as missing. Otherwise, the result is empty.
+   * <p>The method considers the server's monitored connectors that have this slot. It also
+   * considers those whose slot and state are both unknown, because they might have this slot. It
+   * returns one of these candidates only if Kafka Connect has reported all of them as missing.
+   * Otherwise, the result is empty.
    */
   private Optional<ConnectorStatus> absent(String server, @Nullable String slot) {
     List<ConnectorStatus> candidates =

@@ -15,8 +15,10 @@ import org.outboxconnect.monitor.watch.OutboxMode;
  *
  * @param sample what the poll found
  * @param oldestUnpublished an upper bound on the age of the outbox's undelivered events; null if
- *     unknown. If the relay does not report how far it has published, the value is only an estimate.
- * @param lateness the summary of the outbox's health, which is the most severe diagnosis if something is wrong
+ *     unknown. If the relay does not report how far it has published, the value is only an
+ *     estimate.
+ * @param lateness the summary of the outbox's health, which is the most severe diagnosis if
+ *     something is wrong
  * @param diagnoses everything that is wrong, most severe first
  */
 public record OutboxStatus(

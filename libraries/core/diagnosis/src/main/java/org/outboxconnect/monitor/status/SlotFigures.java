@@ -21,7 +21,8 @@ import org.outboxconnect.monitor.verdict.Absence;
  *     needs; negative once the server may remove that WAL
  * @param silence the time since the slot's reader last sent a status update on its replication
  *     connection. The server computes this time from the reader's timestamp, so it includes the
- *     skew between their clocks. The monitor also measures how long it has seen no new update, and this figure is the longer of the two times
+ *     skew between their clocks. The monitor also measures how long it has seen no new update, and
+ *     this figure is the longer of the two times
  * @param inactive how long the slot has been inactive, according to the server or the monitor
  * @param catalogXminAge the age, in transactions, of the oldest catalog row version that the slot
  *     retains

@@ -141,9 +141,12 @@ public final class ConnectorRules {
    * Detects that events may have been skipped, because the slot is ahead of Connect's offsets or
    * was recreated.
    *
-   * <p>A connector confirms to its slot only the offsets that Connect has stored. If the slot is ahead of those offsets, then either the slot was recreated or someone has changed the offsets.
- *
- * <p>However, the slot stops being ahead as soon as the connector stores newer offsets. After that, the only sign of a recreated slot is that PostgreSQL's decoding statistics for the slot have started over. This rule therefore reports that sign too.
+   * <p>A connector confirms to its slot only the offsets that Connect has stored. If the slot is
+   * ahead of those offsets, then either the slot was recreated or someone has changed the offsets.
+   *
+   * <p>However, the slot stops being ahead as soon as the connector stores newer offsets. After
+   * that, the only sign of a recreated slot is that PostgreSQL's decoding statistics for the slot
+   * have started over. This rule therefore reports that sign too.
    */
   static Optional<Judgement> gap(Situation now) {
     Duration ahead = now.history().aheadOfConnect();
@@ -211,7 +214,8 @@ public final class ConnectorRules {
   }
 
   /**
-   * Detects a connector whose settings filter out an outbox's events. The connector still confirms the WAL of those events, so the slot looks healthy although the events are never published.
+   * Detects a connector whose settings filter out an outbox's events. The connector still confirms
+   * the WAL of those events, so the slot looks healthy although the events are never published.
    */
   static Optional<Judgement> skipsOutbox(Situation now) {
     ConnectSample connector = now.connector().orElse(null);

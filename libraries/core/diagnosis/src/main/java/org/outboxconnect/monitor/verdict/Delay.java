@@ -16,11 +16,17 @@ import org.outboxconnect.monitor.sample.OutboxSample;
 record Delay(Duration time, boolean includesFlush) {
 
   /**
-   * Returns the delay that the view {@code outbox_status} reports, if any. Whether that delay includes the wait for an offset flush depends on the connector.
- *
- * <p>The connectors of Outbox Connect report their progress as soon as Kafka has acknowledged the events, so their delay does not include that wait.
- *
- * <p>Debezium's PostgresConnector does not report its progress, so the view can only observe how far the slot has advanced. The slot advances only when Kafka Connect flushes its offsets, so the delay includes the wait for the next flush. This method assumes that Debezium's connector is the relay if the outbox has a recent heartbeat, but its relay is not {@code OutboxCdcSource}.
+   * Returns the delay that the view {@code outbox_status} reports, if any. Whether that delay
+   * includes the wait for an offset flush depends on the connector.
+   *
+   * <p>The connectors of Outbox Connect report their progress as soon as Kafka has acknowledged the
+   * events, so their delay does not include that wait.
+   *
+   * <p>Debezium's PostgresConnector does not report its progress, so the view can only observe how
+   * far the slot has advanced. The slot advances only when Kafka Connect flushes its offsets, so
+   * the delay includes the wait for the next flush. This method assumes that Debezium's connector
+   * is the relay if the outbox has a recent heartbeat, but its relay is not {@code
+   * OutboxCdcSource}.
    */
   static Optional<Delay> reported(OutboxSample outbox, Thresholds limits) {
     return outbox

@@ -72,7 +72,12 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
   }
 
   /**
-   * Diagnoses events that the relay holds because it cannot write to their topic. <p>The outbox's status names an unwritable topic as a problem. The monitor reports the status's other problems as findings of the kind {@code NEEDS_REPAIR}, and treats such a finding as the cause of a failed or missing connector. An unwritable topic does not make a connector fail or disappear, so this method uses the kind {@code PUBLISH_ERRORS} instead.
+   * Diagnoses events that the relay holds because it cannot write to their topic.
+   *
+   * <p>The outbox's status names an unwritable topic as a problem. The monitor reports the status's
+   * other problems as findings of the kind {@code NEEDS_REPAIR}, and treats such a finding as the
+   * cause of a failed or missing connector. An unwritable topic does not make a connector fail or
+   * disappear, so this method uses the kind {@code PUBLISH_ERRORS} instead.
    */
   private Optional<Diagnosis> topic() {
     OutboxProblem problem =

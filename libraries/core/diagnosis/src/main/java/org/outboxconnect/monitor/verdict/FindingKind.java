@@ -127,7 +127,9 @@ public enum FindingKind {
   }
 
   /**
-   * The name of this condition in {@code outboxctl doctor}. The name is normally the {@link #label} with hyphens instead of underscores. The exceptions are the conditions that a release of {@code outboxctl} has already reported under another name, which they keep.
+   * The name of this condition in {@code outboxctl doctor}. The name is normally the {@link #label}
+   * with hyphens instead of underscores. The exceptions are the conditions that a release of {@code
+   * outboxctl} has already reported under another name, which they keep.
    */
   public String rule() {
     return ruleName == null ? label().replace('_', '-') : ruleName;
@@ -150,7 +152,9 @@ public enum FindingKind {
 
   /**
    * Whether this kind of finding is about a slot's headroom, which is how close the slot is to a
-   * limit, such as the limit on the WAL that it may retain. The monitor reports findings of these kinds only in its log and to webhooks, and leaves them out of its status and metrics. Prometheus raises the corresponding alerts with its own rules.
+   * limit, such as the limit on the WAL that it may retain. The monitor reports findings of these
+   * kinds only in its log and to webhooks, and leaves them out of its status and metrics.
+   * Prometheus raises the corresponding alerts with its own rules.
    */
   public boolean isAboutHeadroom() {
     return this == SLOT_UNRESERVED || this == SLOT_EXHAUSTION || this == SLOT_TOO_SMALL;

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param verdict the slot's state
  * @param severity how much it matters
  * @param evidence the measurements that support the verdict
- * @param cause the likely cause, as a sentence. The sentence may begin with the problem's impact on the events, in the form "impact: reason"
+ * @param cause the likely cause, as a sentence. The sentence may begin with the problem's impact on
+ *     the events, in the form "impact: reason"
  * @param actions what to do first, in order; at least three actions if the severity is {@link
  *     Severity#WARNING} or higher
  * @param kind selects the alert and the runbook; null if the slot is healthy

@@ -14,9 +14,13 @@ import org.outboxconnect.monitor.sample.WalDirectory;
 
 /**
  * Detects WAL growth that no slot causes: the archiver is failing, or the WAL directory is far
- * larger than slots and settings explain. Verdicts describe slots, and none of them fits such growth, so the finding has the verdict {@link Verdict#UNKNOWN}.
+ * larger than slots and settings explain. Verdicts describe slots, and none of them fits such
+ * growth, so the finding has the verdict {@link Verdict#UNKNOWN}.
  *
- * <p>The finding is reported once per server. It is attached to the slot that retains the most WAL, because an operator would suspect that slot. However, <i>expected</i> slots take precedence. A slot is expected if the monitor's configuration names it, or an outbox uses it. If any expected slots exist, the finding goes to the one among them that retains the most WAL.
+ * <p>The finding is reported once per server. It is attached to the slot that retains the most WAL,
+ * because an operator would suspect that slot. However, <i>expected</i> slots take precedence. A
+ * slot is expected if the monitor's configuration names it, or an outbox uses it. If any expected
+ * slots exist, the finding goes to the one among them that retains the most WAL.
  */
 final class NonSlotWalRules {
 

@@ -19,7 +19,10 @@ record OneTableAdvice(Commands commands) {
   private static final String WRITE_AGAIN =
       "Write the missing events again, from your service's data or from the table's RETAINED rows";
 
-  /** Returns a copy of the judgement with recommended actions that work in the one-table setup. A judgement is what one of the monitor's rules has concluded about a slot. */
+  /**
+   * Returns a copy of the judgement with recommended actions that work in the one-table setup. A
+   * judgement is what one of the monitor's rules has concluded about a slot.
+   */
   Judgement applyTo(Judgement judgement) {
     List<String> actions =
         replacement(judgement.kind())

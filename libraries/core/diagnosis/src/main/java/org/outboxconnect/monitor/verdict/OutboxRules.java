@@ -142,11 +142,13 @@ public record OutboxRules(
   }
 
   /**
-   * Returns the longest time for which a slot of this outbox has had no connector. That time serves as an estimate of the delay. If the relay reports its real progress through heartbeats, no estimate is needed, and the result is empty.
- *
- * <p>Normally only the slots that have unconfirmed WAL are considered. In the
-   * one-table setup, every slot without a connector is considered, because a single waiting event
-   * can be too small to show as lag.
+   * Returns the longest time for which a slot of this outbox has had no connector. That time serves
+   * as an estimate of the delay. If the relay reports its real progress through heartbeats, no
+   * estimate is needed, and the result is empty.
+   *
+   * <p>Normally only the slots that have unconfirmed WAL are considered. In the one-table setup,
+   * every slot without a connector is considered, because a single waiting event can be too small
+   * to show as lag.
    */
   private Optional<Duration> disconnected() {
     return outbox.progress().isPresent()

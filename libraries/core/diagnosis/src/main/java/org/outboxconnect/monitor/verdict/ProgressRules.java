@@ -73,7 +73,9 @@ final class ProgressRules {
   }
 
   /**
-   * Detects an open write transaction that pins WAL. WAL is pinned if the slot must retain it although the slot's reader has confirmed it. The symptom is that {@code confirmed_flush_lsn} advances but {@code restart_lsn} does not. A read-only transaction does not pin WAL.
+   * Detects an open write transaction that pins WAL. WAL is pinned if the slot must retain it
+   * although the slot's reader has confirmed it. The symptom is that {@code confirmed_flush_lsn}
+   * advances but {@code restart_lsn} does not. A read-only transaction does not pin WAL.
    */
   static Optional<Judgement> transactionPinned(Situation now) {
     Duration flat = now.history().restartFlat();

@@ -26,7 +26,10 @@ public final class SingleSampleRules {
   }
 
   /**
-   * Reports a slot that no connector reads. A slot is also inactive while its connector restarts, and one sample cannot tell a restart from an outage. An inactive slot is therefore reported only if the outbox's events are also late. The exception is the one-table setup, which has no heartbeats that show a delay. Its slot is reported whenever it is inactive.
+   * Reports a slot that no connector reads. A slot is also inactive while its connector restarts,
+   * and one sample cannot tell a restart from an outage. An inactive slot is therefore reported
+   * only if the outbox's events are also late. The exception is the one-table setup, which has no
+   * heartbeats that show a delay. Its slot is reported whenever it is inactive.
    */
   private static Optional<Diagnosis> unread(
       ServerSample sample, SlotSample slot, Thresholds limits) {
@@ -72,10 +75,19 @@ public final class SingleSampleRules {
   }
 
   /**
-   * Whether the slot is near the limit of the WAL that it may retain. That is true in two cases: <ul> <li>{@code pinned} exceeds {@code headroom}. <li>The headroom would soon be used up if the WAL kept growing at the average rate of {@code pinned / age}. This case does not apply to a young transaction. A slot releases WAL in steps, so a rate that is measured over a short time means nothing. </ul>
- * @param pinned the bytes of WAL that the connector has confirmed, but that the slot still retains for the open transaction
- * @param headroom the bytes of WAL that can still be written before the slot reaches the limit
- * @param age the age of the open transaction
+   * Whether the slot is near the limit of the WAL that it may retain. That is true in two cases:
+   *
+   * <ul>
+   *   <li>{@code pinned} exceeds {@code headroom}.
+   *   <li>The headroom would soon be used up if the WAL kept growing at the average rate of {@code
+   *       pinned / age}. This case does not apply to a young transaction. A slot releases WAL in
+   *       steps, so a rate that is measured over a short time means nothing.
+   * </ul>
+   *
+   * @param pinned the bytes of WAL that the connector has confirmed, but that the slot still
+   *     retains for the open transaction
+   * @param headroom the bytes of WAL that can still be written before the slot reaches the limit
+   * @param age the age of the open transaction
    */
   private static boolean isLimitNear(long pinned, long headroom, Duration age, Thresholds limits) {
     if (pinned > headroom) {

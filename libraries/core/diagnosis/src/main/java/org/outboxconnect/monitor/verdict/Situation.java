@@ -159,7 +159,11 @@ record Situation(
   }
 
   /**
-   * Whether a spill may be the reason why the slot is ahead of the offset that Kafka Connect has stored. A slot that is ahead normally means that events may have been skipped. A spill also moves the slot past that offset, but skips no events. If anything other than a spill had moved the slot, the outbox's status would report a possible gap. This method therefore returns true only if the slot has a {@link #cdcOutbox} whose status reports no gap.
+   * Whether a spill may be the reason why the slot is ahead of the offset that Kafka Connect has
+   * stored. A slot that is ahead normally means that events may have been skipped. A spill also
+   * moves the slot past that offset, but skips no events. If anything other than a spill had moved
+   * the slot, the outbox's status would report a possible gap. This method therefore returns true
+   * only if the slot has a {@link #cdcOutbox} whose status reports no gap.
    */
   boolean mayBeSpilled() {
     return cdcOutbox().filter(status -> status.possibleGap() == null).isPresent();
@@ -170,7 +174,10 @@ record Situation(
   }
 
   /**
-   * Whether heartbeats show that this slot's events are late. A sharded outbox has several slots, but reports only one delay, which is that of its slowest shard. The slowest shard may use another slot. This method therefore attributes the delay of a sharded outbox to this slot only while this slot is inactive.
+   * Whether heartbeats show that this slot's events are late. A sharded outbox has several slots,
+   * but reports only one delay, which is that of its slowest shard. The slowest shard may use
+   * another slot. This method therefore attributes the delay of a sharded outbox to this slot only
+   * while this slot is inactive.
    */
   boolean isLate() {
     return outboxes().stream()
@@ -226,9 +233,13 @@ record Situation(
   }
 
   /**
-   * Returns how long a slot must fail to advance before it counts as stuck. That is normally the threshold {@code trendWindow}.
- *
- * <p>The time is shorter if the slot would soon reach its WAL limit. The <i>outage budget</i> is how long the slot's reader may be down before the slot reaches that limit. If half of the budget is less than {@code trendWindow}, the result is half of the budget, but at least the threshold {@code shortestTrend}.
+   * Returns how long a slot must fail to advance before it counts as stuck. That is normally the
+   * threshold {@code trendWindow}.
+   *
+   * <p>The time is shorter if the slot would soon reach its WAL limit. The <i>outage budget</i> is
+   * how long the slot's reader may be down before the slot reaches that limit. If half of the
+   * budget is less than {@code trendWindow}, the result is half of the budget, but at least the
+   * threshold {@code shortestTrend}.
    */
   static Duration trendWindow(Thresholds limits, Forecast forecast) {
     Double budget = forecast.outageBudgetSeconds();
@@ -253,7 +264,8 @@ record Situation(
   }
 
   /**
-   * Starts a {@link Judgement}, which is the result of a rule. The draft already contains the two numbers that every judgement reports: the retained WAL and the unconfirmed WAL.
+   * Starts a {@link Judgement}, which is the result of a rule. The draft already contains the two
+   * numbers that every judgement reports: the retained WAL and the unconfirmed WAL.
    */
   Judgement.Draft draft(FindingKind kind, Severity severity) {
     return withDistances(Judgement.of(kind, severity));

@@ -14,7 +14,10 @@ import org.outboxconnect.monitor.sample.SlotSample;
  * All that is known about one slot after a poll.
  *
  * @param slot its name
- * @param expected whether the slot is supposed to exist, because the monitor's configuration names it or an outbox uses it. If the configuration names at least one slot, the monitor warns about the slots that are not expected. If it names none, this value is false for every existing slot.
+ * @param expected whether the slot is supposed to exist, because the monitor's configuration names
+ *     it or an outbox uses it. If the configuration names at least one slot, the monitor warns
+ *     about the slots that are not expected. If it names none, this value is false for every
+ *     existing slot.
  * @param sample the data that the poll has read about the slot; null if the slot does not exist
  * @param absence how long the slot's consumer, which is the connector or standby that reads it, has
  *     been silent or disconnected

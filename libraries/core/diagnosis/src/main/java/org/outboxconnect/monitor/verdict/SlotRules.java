@@ -24,7 +24,10 @@ final class SlotRules {
   static final String RESTORES_COPIES = ", which reports how many safety copies it restores";
 
   /**
-   * Tells the operator which events to write again after a slot was lost. {@code outboxctl recover} restores the events that it can, and reports a possible gap if others may be missing. The operator should write only those missing events again, because an event that is both restored and written again would arrive twice.
+   * Tells the operator which events to write again after a slot was lost. {@code outboxctl recover}
+   * restores the events that it can, and reports a possible gap if others may be missing. The
+   * operator should write only those missing events again, because an event that is both restored
+   * and written again would arrive twice.
    */
   static final String WRITE_ONLY_THE_GAP =
       "Write events again only if recover reports a possible gap, and only those missing from that gap (docs/operations/slot-recovery.md#what-can-still-be-lost)";

@@ -28,9 +28,13 @@ final class StallRules {
 
   /**
    * Detects a consumer that has stopped sending status updates. The slot stays active until {@code
-   * wal_sender_timeout} closes the connection. The rule keeps matching after that, because closing the connection does not make the consumer respond again.
- *
- * <p>Such a consumer can also stall PostgreSQL's checkpoints. When a slot that is still active reaches the limit of the WAL that it may retain, the checkpointer waits for that slot. The finding is critical if checkpoints have stalled, or if the consumer has been silent for the threshold {@code silentCritical}.
+   * wal_sender_timeout} closes the connection. The rule keeps matching after that, because closing
+   * the connection does not make the consumer respond again.
+   *
+   * <p>Such a consumer can also stall PostgreSQL's checkpoints. When a slot that is still active
+   * reaches the limit of the WAL that it may retain, the checkpointer waits for that slot. The
+   * finding is critical if checkpoints have stalled, or if the consumer has been silent for the
+   * threshold {@code silentCritical}.
    */
   static Optional<Judgement> frozen(Situation now) {
     Duration silent = now.isActive() ? now.history().silent() : now.history().silentAtDisconnect();
@@ -118,7 +122,9 @@ final class StallRules {
   }
 
   /**
-   * Returns advice on how to recreate the slot's connector, in case it was deleted. A monitor without access to Kafka Connect cannot tell whether that has happened. The result is empty if the monitor has found the connector in Kafka Connect, or if the slot has no registered outbox.
+   * Returns advice on how to recreate the slot's connector, in case it was deleted. A monitor
+   * without access to Kafka Connect cannot tell whether that has happened. The result is empty if
+   * the monitor has found the connector in Kafka Connect, or if the slot has no registered outbox.
    */
   private static String howToCreate(Situation now) {
     return now.outboxes().stream()
@@ -133,7 +139,10 @@ final class StallRules {
   }
 
   /**
-   * Whether a failover slot without heartbeats has been inactive for too long. A failover slot is a slot that PostgreSQL syncs to the standbys. Such a slot is never meant to stay unused: after a standby is promoted, the slot's connector should reconnect to the new primary. A slot with heartbeats does not need this test, because its heartbeats show that events are late.
+   * Whether a failover slot without heartbeats has been inactive for too long. A failover slot is a
+   * slot that PostgreSQL syncs to the standbys. Such a slot is never meant to stay unused: after a
+   * standby is promoted, the slot's connector should reconnect to the new primary. A slot with
+   * heartbeats does not need this test, because its heartbeats show that events are late.
    */
   private static boolean isAbandoned(Situation now) {
     return Boolean.TRUE.equals(now.slot().flags().failover())

@@ -20,7 +20,8 @@ public enum Verdict {
   /** An open write transaction prevents the slot from releasing WAL. */
   TRANSACTION_PINNED,
   /**
-   * The slot retains the WAL of other tables although no event is waiting. The consumer confirms a position only when it receives an event or a heartbeat, and neither is arriving.
+   * The slot retains the WAL of other tables although no event is waiting. The consumer confirms a
+   * position only when it receives an event or a heartbeat, and neither is arriving.
    */
   IDLE_PINNED,
   /** The consumer is connected but sends no status updates. */

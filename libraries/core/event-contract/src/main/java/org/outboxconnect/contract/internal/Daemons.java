@@ -9,7 +9,8 @@ public final class Daemons {
   private Daemons() {}
 
   /**
-   * Returns a factory of daemon threads with this name. The factory does not start the threads. OpenTelemetry's Java agent creates no traces for the work that these threads do.
+   * Returns a factory of daemon threads with this name. The factory does not start the threads.
+   * OpenTelemetry's Java agent creates no traces for the work that these threads do.
    */
   public static ThreadFactory named(String name) {
     return work -> {

@@ -9,7 +9,11 @@ import org.jspecify.annotations.Nullable;
  * that the event names itself. The envelope is a JSON object that wraps the topic and the record's
  * value.
  *
- * <p>A row states the format of its payload in the column {@code headers}. A row with an envelope always states {@link PayloadFormat#BYTES}, although a payload of that format is normally a JSON string and not an object. This mismatch is deliberate. It makes a relay from a release without envelopes reject the row. Otherwise, that relay would wrongly publish the event to the topic of its aggregate type.
+ * <p>A row states the format of its payload in the column {@code headers}. A row with an envelope
+ * always states {@link PayloadFormat#BYTES}, although a payload of that format is normally a JSON
+ * string and not an object. This mismatch is deliberate. It makes a relay from a release without
+ * envelopes reject the row. Otherwise, that relay would wrongly publish the event to the topic of
+ * its aggregate type.
  *
  * @param topic a valid topic name
  * @param value the record's value, as the text that the column {@code payload} would hold for
@@ -43,16 +47,20 @@ public record Envelope(
    * The name of the member of {@code headers} that shows that the application gave the record no
    * timestamp. {@link Original#timestamp} is then just the time of the send, and this member
    * repeats that value. The relay may replace such a timestamp if it delivers the record late.
- *
- * <p>An operator can correct the timestamp in the envelope, with {@code outboxctl parked retry --set}. The timestamp then differs from this member, so the relay does not replace the timestamp.
- *
- * <p>The member is stored in {@code headers} because relays of earlier releases ignore it
-   * there, whereas they would reject an unknown member of the envelope.
+   *
+   * <p>An operator can correct the timestamp in the envelope, with {@code outboxctl parked retry
+   * --set}. The timestamp then differs from this member, so the relay does not replace the
+   * timestamp.
+   *
+   * <p>The member is stored in {@code headers} because relays of earlier releases ignore it there,
+   * whereas they would reject an unknown member of the envelope.
    */
   public static final String SENT_AT = "__outbox.sentAt";
 
   /**
-   * The name of the member of {@code headers} that preserves the header {@code eventId} that the application has set on its record. The relay publishes this value as the {@code eventId}, instead of the ID of the outbox row.
+   * The name of the member of {@code headers} that preserves the header {@code eventId} that the
+   * application has set on its record. The relay publishes this value as the {@code eventId},
+   * instead of the ID of the outbox row.
    */
   public static final String OWN_EVENT_ID = "__outbox.ownEventId";
 
@@ -104,7 +112,8 @@ public record Envelope(
   }
 
   /**
-   * Whether the text of the column {@code payload} is meant to be an envelope, given the format that the row states in its column {@code headers}. The envelope may still be malformed.
+   * Whether the text of the column {@code payload} is meant to be an envelope, given the format
+   * that the row states in its column {@code headers}. The envelope may still be malformed.
    */
   public static boolean isIn(PayloadFormat marked, @Nullable String column) {
     return marked == PayloadFormat.BYTES && column != null && column.startsWith("{");

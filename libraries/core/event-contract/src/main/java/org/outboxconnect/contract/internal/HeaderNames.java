@@ -75,7 +75,9 @@ public final class HeaderNames {
   }
 
   /**
-   * Whether the name has an unpaired surrogate, which a Unicode escape in a json column can produce. For such a name, Kafka's producer writes a length that is greater than the number of bytes that follow, so the broker refuses the batch.
+   * Whether the name has an unpaired surrogate, which a Unicode escape in a json column can
+   * produce. For such a name, Kafka's producer writes a length that is greater than the number of
+   * bytes that follow, so the broker refuses the batch.
    */
   public static boolean isHalved(String name) {
     for (int i = 0; i < name.length(); i++) {
@@ -91,7 +93,9 @@ public final class HeaderNames {
   }
 
   /**
-   * Describes a reserved name for an error or log message. If only the name's prefix is reserved, the rest of the name is omitted. That rest comes from the event's row, and the content of a row should not appear in such a message.
+   * Describes a reserved name for an error or log message. If only the name's prefix is reserved,
+   * the rest of the name is omitted. That rest comes from the event's row, and the content of a row
+   * should not appear in such a message.
    */
   public static String describe(String reserved) {
     if (OURS.contains(reserved)) {

@@ -119,7 +119,9 @@ public record Tracestate(String text, boolean valid, int droppedMembers) {
   }
 
   /**
-   * Rebuilds the list from the given members, within the maximum length. The new list omits the original's whitespace and empty members, which carry no information. If it is still too long, whole members are dropped until the rest fits.
+   * Rebuilds the list from the given members, within the maximum length. The new list omits the
+   * original's whitespace and empty members, which carry no information. If it is still too long,
+   * whole members are dropped until the rest fits.
    */
   private static Tracestate shortened(List<String> members, int given) {
     int length = members.stream().mapToInt(member -> member.length() + 1).sum() - 1;

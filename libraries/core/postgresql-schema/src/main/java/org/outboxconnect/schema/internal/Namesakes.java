@@ -17,7 +17,8 @@ import org.outboxconnect.contract.internal.Queries;
  * an object was created either by those migrations or by the user. This class tells the two apart,
  * and finds the user's objects that would obstruct a migration.
  *
- * @param installed the version of {@code part} (the outbox or the inbox) that is installed in the schema; 0 if that part is not installed
+ * @param installed the version of {@code part} (the outbox or the inbox) that is installed in the
+ *     schema; 0 if that part is not installed
  */
 public record Namesakes(SchemaPart part, String schema, int installed, List<SchemaObject> objects) {
 
@@ -107,9 +108,14 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
   }
 
   /**
-   * Returns the names that a user's object must not have, because an upgrade would change that object's owner and privileges.
- *
- * <p>Only the early outbox migrations make such changes. The early migrations are those with an entry in {@link SchemaPart#markers}. Each of them sets the owner and privileges of its new relations and routines, but finds them by name alone. It therefore also takes over a user's object that has one of those names. A new installation does not run the early migrations, so the result is empty if nothing is installed.
+   * Returns the names that a user's object must not have, because an upgrade would change that
+   * object's owner and privileges.
+   *
+   * <p>Only the early outbox migrations make such changes. The early migrations are those with an
+   * entry in {@link SchemaPart#markers}. Each of them sets the owner and privileges of its new
+   * relations and routines, but finds them by name alone. It therefore also takes over a user's
+   * object that has one of those names. A new installation does not run the early migrations, so
+   * the result is empty if nothing is installed.
    */
   private List<String> seizedNames() {
     if (installed == 0 || part == SchemaPart.INBOX) {

@@ -64,9 +64,12 @@ public enum SchemaPart {
   }
 
   /**
-   * Returns the markers by which the early schema versions are recognized in a database, starting with version 1. A version's marker is the name of an object that this version is the first to create. The marker of the inbox's version 1 is the name of a constraint.
- *
- * <p>Later versions need no marker, because they install an SQL function that states the version number. These lists therefore never grow.
+   * Returns the markers by which the early schema versions are recognized in a database, starting
+   * with version 1. A version's marker is the name of an object that this version is the first to
+   * create. The marker of the inbox's version 1 is the name of a constraint.
+   *
+   * <p>Later versions need no marker, because they install an SQL function that states the version
+   * number. These lists therefore never grow.
    */
   public List<String> markers() {
     return this == OUTBOX

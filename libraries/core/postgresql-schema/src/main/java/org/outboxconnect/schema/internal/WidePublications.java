@@ -73,7 +73,10 @@ public final class WidePublications {
   }
 
   /**
-   * The psql command that creates the new tables on a subscriber. The tables must be empty, so that a later refresh of the subscription can copy their rows from the publisher. The outbox's installation script inserts a row into {@code outbox_registry}, so the command truncates that table after the script.
+   * The psql command that creates the new tables on a subscriber. The tables must be empty, so that
+   * a later refresh of the subscription can copy their rows from the publisher. The outbox's
+   * installation script inserts a row into {@code outbox_registry}, so the command truncates that
+   * table after the script.
    */
   public static String commandForSubscriber(SchemaPart part, String schema, int installed) {
     String name = '"' + schema.replace("\"", "\"\"") + '"';

@@ -27,7 +27,8 @@ final class Ddl {
    * all later writers of that table. This method therefore lets a statement wait only briefly, and
    * retries it after a lock timeout.
    *
-   * @param hasWriters whether the tables are already installed, so that other sessions may be writing to them
+   * @param hasWriters whether the tables are already installed, so that other sessions may be
+   *     writing to them
    */
   @SuppressWarnings({"try", "UnusedVariable"})
   static void apply(Sql sql, List<String> statements, boolean hasWriters) throws SQLException {
@@ -79,7 +80,9 @@ final class Ddl {
   }
 
   /**
-   * Runs one statement, and counts it as done if what it creates already exists. Most other failures are retried, because another migration may be running the same DDL. The statement can then fail with an error that does not show whether the object was created.
+   * Runs one statement, and counts it as done if what it creates already exists. Most other
+   * failures are retried, because another migration may be running the same DDL. The statement can
+   * then fail with an error that does not show whether the object was created.
    */
   @SuppressWarnings({"try", "UnusedVariable"})
   private static void apply(Sql sql, String statement, boolean hasWriters) throws SQLException {

@@ -186,7 +186,9 @@ record Definition(
   }
 
   /**
-   * Whether a missing column can be added to an existing table. The existing rows get NULL in the new column, so NULL must be a correct value for them. That rules out the column {@code published_at}, where NULL would make the relay send the existing rows again.
+   * Whether a missing column can be added to an existing table. The existing rows get NULL in the
+   * new column, so NULL must be a correct value for them. That rules out the column {@code
+   * published_at}, where NULL would make the relay send the existing rows again.
    */
   static boolean canAdd(String column) {
     return !column.matches("(position|published_at) .*|.* NOT NULL.*");

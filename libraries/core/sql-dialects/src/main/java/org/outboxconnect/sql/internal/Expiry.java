@@ -19,7 +19,11 @@ public final class Expiry {
    * thread is interrupted.
    */
   public static long cleanUp(Sql sql, Table outbox, Duration retention) throws SQLException {
-    // Each parked event has a "parked row" in the table <outbox>_parked. A relay leaves that row behind if it stops after marking the event as published, but before deleting the row. So delete the parked rows whose event is published or gone. This step comes first as a safeguard. If the given table is not an outbox, the query fails before anything is deleted from that table.
+    // Each parked event has a "parked row" in the table <outbox>_parked. A relay leaves that row
+    // behind if it stops after marking the event as published, but before deleting the row. So
+    // delete the parked rows whose event is published or gone. This step comes first as a
+    // safeguard. If the given table is not an outbox, the query fails before anything is deleted
+    // from that table.
     List<String> orphans =
         sql.query(
             "SELECT event_id FROM %s p LEFT JOIN %s e ON e.id = p.event_id WHERE e.id IS NULL OR e.published_at IS NOT NULL ORDER BY 1 %s"
@@ -66,7 +70,9 @@ public final class Expiry {
 
   /**
    * Deletes up to {@code limit} inbox rows, for the messages that were received before a time. The
-   * dead letters of these messages are deleted first. The inbox row is what shows that a message has been applied. If a dead letter outlived that row, a retry of the dead letter could apply the message a second time.
+   * dead letters of these messages are deleted first. The inbox row is what shows that a message
+   * has been applied. If a dead letter outlived that row, a retry of the dead letter could apply
+   * the message a second time.
    */
   public static int prune(Sql sql, Table inbox, Instant before, int limit) throws SQLException {
     record Received(String consumer, String id) {}

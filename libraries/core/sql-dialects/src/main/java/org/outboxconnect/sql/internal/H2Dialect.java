@@ -85,9 +85,13 @@ record H2Dialect() implements SqlDialect {
   }
 
   /**
-   * Returns a mark with which the caller can later check that the same transaction is still open. The default implementation sets a savepoint, and checks that it can release the savepoint. That would prove nothing on H2, which releases even an unknown savepoint without an error. This implementation therefore compares the transaction's ID.
- *
- * <p>H2 gives a transaction an ID only at its first write. A mark that is set before that write has no ID to compare, and always reports that the same transaction is still open.
+   * Returns a mark with which the caller can later check that the same transaction is still open.
+   * The default implementation sets a savepoint, and checks that it can release the savepoint. That
+   * would prove nothing on H2, which releases even an unknown savepoint without an error. This
+   * implementation therefore compares the transaction's ID.
+   *
+   * <p>H2 gives a transaction an ID only at its first write. A mark that is set before that write
+   * has no ID to compare, and always reports that the same transaction is still open.
    */
   @Override
   public TransactionMark markTransaction(Connection connection) throws SQLException {

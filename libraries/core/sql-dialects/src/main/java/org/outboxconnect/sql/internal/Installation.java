@@ -160,7 +160,11 @@ public record Installation(Table table, boolean isInbox) {
   }
 
   /**
-   * Returns the statements that create or repair one table. An existing table that lacks some of our columns could be a table of the application with the same name. This method therefore adds the missing columns only if {@code isRecorded} is true, and throws otherwise. {@code isRecorded} means that the schema version that adds the table is recorded as installed, which proves that the table belongs to this library.
+   * Returns the statements that create or repair one table. An existing table that lacks some of
+   * our columns could be a table of the application with the same name. This method therefore adds
+   * the missing columns only if {@code isRecorded} is true, and throws otherwise. {@code
+   * isRecorded} means that the schema version that adds the table is recorded as installed, which
+   * proves that the table belongs to this library.
    */
   private List<String> statements(Sql sql, Definition definition, boolean isRecorded)
       throws SQLException {
@@ -189,7 +193,11 @@ public record Installation(Table table, boolean isInbox) {
 
   /**
    * Whether an existing table belongs to this installation, and not to the application. The table's
-   * columns must resemble its definition (see {@link Shape}). There must also be evidence that the installation exists. Normally, the evidence is a recorded version. If no version is recorded, the evidence is that the installation's first table exists with all its columns. The first table is created before the others and dropped after them, so none of our other tables exists without it.
+   * columns must resemble its definition (see {@link Shape}). There must also be evidence that the
+   * installation exists. Normally, the evidence is a recorded version. If no version is recorded,
+   * the evidence is that the installation's first table exists with all its columns. The first
+   * table is created before the others and dropped after them, so none of our other tables exists
+   * without it.
    */
   private boolean isOurs(Sql sql, Definition definition) throws SQLException {
     return Shape.matches(sql, definition)
@@ -254,7 +262,8 @@ public record Installation(Table table, boolean isInbox) {
 
   /**
    * Describes the removal. It names each table that {@link #removal} can drop, including the shared
-   * version table. The version table is dropped only with the last installation. It is named even if other installations exist, because those may be removed before this one is.
+   * version table. The version table is dropped only with the last installation. It is named even
+   * if other installations exist, because those may be removed before this one is.
    */
   public String describeRemoval(Sql sql) throws SQLException {
     List<String> names = new ArrayList<>(existing(sql).stream().map(Table::toString).toList());

@@ -34,7 +34,10 @@ public record Lanes(Table outbox) {
   }
 
   /**
-   * Clears the column {@code held} of published events, and returns the number of rows changed. An operator can have an event published again, which resets its {@code published_at} to NULL. If {@code held} were still set, the event would then be in a lane of held events, and the relay would skip it.
+   * Clears the column {@code held} of published events, and returns the number of rows changed. An
+   * operator can have an event published again, which resets its {@code published_at} to NULL. If
+   * {@code held} were still set, the event would then be in a lane of held events, and the relay
+   * would skip it.
    */
   public int clearStaleFlags(Sql sql) throws SQLException {
     String stale =

@@ -221,7 +221,8 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
 
   /**
    * Checks a table's engine and collation with SHOW CREATE TABLE. It does not query
-   * information_schema, because that query would make the caller's transaction take its read snapshot.
+   * information_schema, because that query would make the caller's transaction take its read
+   * snapshot.
    */
   private List<Finding> checkTable(Sql sql, Table table) throws SQLException {
     Matcher options = OPTIONS.matcher(definition(sql, table));

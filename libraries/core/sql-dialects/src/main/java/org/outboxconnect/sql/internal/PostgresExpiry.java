@@ -14,7 +14,9 @@ import org.outboxconnect.contract.internal.Queries;
 public record PostgresExpiry(
     Connection connection, String table, String home, boolean isPartitioned) {
   /**
-   * Finds the schema of an outbox's functions, and whether its table is partitioned. The query finds the functions only if they are on the search path, or if they belong to the table's owner. The functions belong to the table's owner if that role ran the migrations.
+   * Finds the schema of an outbox's functions, and whether its table is partitioned. The query
+   * finds the functions only if they are on the search path, or if they belong to the table's
+   * owner. The functions belong to the table's owner if that role ran the migrations.
    */
   private static final String DESCRIBE =
       """

@@ -11,7 +11,8 @@ import org.outboxconnect.storeadmin.Finding;
 /**
  * Checks that the server accepts each kind of statement that a relay needs, by running the
  * statements with a condition that matches no rows. Without this check, a relay that could read
- * events but not mark them as published would send them again and again. The statements of this check contain no event data, so a finding can safely quote the server's error message.
+ * events but not mark them as published would send them again and again. The statements of this
+ * check contain no event data, so a finding can safely quote the server's error message.
  */
 public record Rehearsal(Table outbox) {
 

@@ -27,7 +27,9 @@ import org.outboxconnect.storeadmin.Finding;
 
 /**
  * Runs statements on a connection. If a parameter is a {@link Collection}, each of its elements
- * fills one placeholder. This class replaces the driver's exceptions with its own, so that their messages quote no values from statements or rows. If the error is of a kind that {@link SqlFailure} recognizes, the exception has that kind's SQLSTATE on every database.
+ * fills one placeholder. This class replaces the driver's exceptions with its own, so that their
+ * messages quote no values from statements or rows. If the error is of a kind that {@link
+ * SqlFailure} recognizes, the exception has that kind's SQLSTATE on every database.
  *
  * @param pinsReads whether a query on a connection in autocommit is wrapped in a transaction, so
  *     that it reaches the primary server; see {@link #readingPrimary}
@@ -241,7 +243,9 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
   }
 
   /**
-   * Returns the first line of the server's own message. For some errors, such as a duplicate key, that line can quote the values of a statement or a row. {@link #translate} uses a text of its own for those errors.
+   * Returns the first line of the server's own message. For some errors, such as a duplicate key,
+   * that line can quote the values of a statement or a row. {@link #translate} uses a text of its
+   * own for those errors.
    */
   static String reasonOf(SQLException error) {
     return String.valueOf(error.getMessage())

@@ -14,7 +14,11 @@ import org.outboxconnect.sql.SqlFailure;
 
 /**
  * Runs short pieces of work in autocommit mode, at the isolation level READ COMMITTED. At that
- * level, a statement takes no gap locks and sees no uncommitted rows. <p>This class can be used with connection pools and proxies, because the work does not rely on the state of a database session. A proxy may send queries to a replica, so this class uses {@link Sql#readingPrimary} to make every query reach the primary server. Thread-safe.
+ * level, a statement takes no gap locks and sees no uncommitted rows.
+ *
+ * <p>This class can be used with connection pools and proxies, because the work does not rely on
+ * the state of a database session. A proxy may send queries to a replica, so this class uses {@link
+ * Sql#readingPrimary} to make every query reach the primary server. Thread-safe.
  */
 public final class SqlDatabase implements AutoCloseable {
 
@@ -118,7 +122,8 @@ public final class SqlDatabase implements AutoCloseable {
   }
 
   /**
-   * A piece of work that runs its statements on a plain JDBC connection. Unlike {@link Work}, it also runs on a database for which no {@code SqlDialect} exists.
+   * A piece of work that runs its statements on a plain JDBC connection. Unlike {@link Work}, it
+   * also runs on a database for which no {@code SqlDialect} exists.
    */
   @FunctionalInterface
   public interface Borrower<T> {
@@ -182,7 +187,9 @@ public final class SqlDatabase implements AutoCloseable {
     try {
       connection.setNetworkTimeout(Runnable::run, millis);
     } catch (SQLFeatureNotSupportedException optional) {
-      // The driver cannot set a network timeout, so its own timeout applies. A polling relay may then hang in a statement, but that is safe. The relay has claimed its buckets only for a limited time, so other relays can take them over.
+      // The driver cannot set a network timeout, so its own timeout applies. A polling relay may
+      // then hang in a statement, but that is safe. The relay has claimed its buckets only for a
+      // limited time, so other relays can take them over.
     }
   }
 

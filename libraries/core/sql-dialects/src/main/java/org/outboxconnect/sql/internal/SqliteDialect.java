@@ -83,7 +83,9 @@ record SqliteDialect() implements SqlDialect {
   }
 
   /**
-   * Whether the connection's transaction mode is DEFERRED, in which a transaction begins without the write lock. This method asks the driver, because the mode can be set in the URL or in properties. If the driver cannot be asked, the method checks only the URL.
+   * Whether the connection's transaction mode is DEFERRED, in which a transaction begins without
+   * the write lock. This method asks the driver, because the mode can be set in the URL or in
+   * properties. If the driver cannot be asked, the method checks only the URL.
    */
   private static boolean isDeferred(Connection connection) throws SQLException {
     try {

@@ -124,7 +124,9 @@ public final class BeanNamesAutoConfiguration {
     BeanDefinition definition = beans.getBeanDefinition(from);
     beans.removeBeanDefinition(from);
     beans.registerBeanDefinition(to, definition);
-    // The renamed bean may have @Bean methods. The definitions of the beans that those methods create refer to the renamed bean by name, so update these references. Spring's conditions need them to find the types of the created beans while the temporary name is in use.
+    // The renamed bean may have @Bean methods. The definitions of the beans that those methods
+    // create refer to the renamed bean by name, so update these references. Spring's conditions
+    // need them to find the types of the created beans while the temporary name is in use.
     Stream.of(beans.getBeanDefinitionNames())
         .map(beans::getBeanDefinition)
         .filter(made -> from.equals(made.getFactoryBeanName()))

@@ -111,7 +111,10 @@ public final class EventClass {
         .build();
   }
 
-  /** Returns the event type, followed by its earlier names from the annotation's {@code formerTypes}. The earlier names are left out if this class only inherits the annotation. */
+  /**
+   * Returns the event type, followed by its earlier names from the annotation's {@code
+   * formerTypes}. The earlier names are left out if this class only inherits the annotation.
+   */
   public List<String> types() {
     List<String> types = new ArrayList<>(List.of(type()));
     if (declarer() == javaType) {

@@ -28,7 +28,9 @@ public final class IdText {
     }
     String text = id.toString();
     // Detect the toString() that the compiler generates for a Java record. That string is not
-    // stable: it contains the names of the class and its components, so a rename would change every ID. If such a record has a single component, use that component as the ID. Otherwise refuse the record.
+    // stable: it contains the names of the class and its components, so a rename would change every
+    // ID. If such a record has a single component, use that component as the ID. Otherwise refuse
+    // the record.
     boolean generated =
         id instanceof Record && text.startsWith(id.getClass().getSimpleName() + "[");
     if (generated && id.getClass().getRecordComponents().length == 1) {

@@ -43,7 +43,11 @@ public final class JsonCodec {
     String missing = "Events need Jackson. [Hint: add spring-boot-starter-json]";
     return new JsonCodec(
         payload -> {
-          // Jackson is missing, and the user has to be told. The IllegalStateException below cannot do that, because the library outbox-client hides the exception messages of custom serializers such as this lambda. So first call the library's default serializer. It throws an exception that names the missing dependency, and the library does not hide that message.
+          // Jackson is missing, and the user has to be told. The IllegalStateException below cannot
+          // do that, because the library outbox-client hides the exception messages of custom
+          // serializers such as this lambda. So first call the library's default serializer. It
+          // throws an exception that names the missing dependency, and the library does not hide
+          // that message.
           OutboxEvent.builder().payload(payload);
           throw new IllegalStateException(missing);
         },

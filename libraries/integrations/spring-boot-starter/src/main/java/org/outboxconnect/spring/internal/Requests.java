@@ -6,11 +6,12 @@ import java.util.stream.Stream;
 
 /**
  * Detects whether the record that is being sent is a <i>request</i>: a record for which a {@code
- * ReplyingKafkaTemplate} awaits a reply. A request cannot join a database transaction, because it would be published only after the commit, while the sender is already waiting for the reply.
+ * ReplyingKafkaTemplate} awaits a reply. A request cannot join a database transaction, because it
+ * would be published only after the commit, while the sender is already waiting for the reply.
  *
- * <p>This class searches the call stack for that template.
- * Checking the record's reply headers instead would be unreliable, because their names can be
- * changed, and forwarded records have them too.
+ * <p>This class searches the call stack for that template. Checking the record's reply headers
+ * instead would be unreliable, because their names can be changed, and forwarded records have them
+ * too.
  */
 public final class Requests {
 

@@ -31,7 +31,11 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Runs an action before each statement of one transaction, whether the statement uses Spring's
- * connection or comes from Hibernate. <p>The hook never takes a connection on its own initiative, because the data source may be lazy. A lazy data source chooses its database only when a real connection is first needed, and that must not happen before the application's first statement.
+ * connection or comes from Hibernate.
+ *
+ * <p>The hook never takes a connection on its own initiative, because the data source may be lazy.
+ * A lazy data source chooses its database only when a real connection is first needed, and that
+ * must not happen before the application's first statement.
  */
 public final class StatementHook implements InvocationHandler, TransactionSynchronization {
 
@@ -202,7 +206,9 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
           && DataSources.of(manager).filter(source::equals).isPresent()) {
         session.addEventListeners(new HibernateStatements(() -> fire(hook)));
         try {
-          // Run the action at once if Hibernate already has its connection. Do not run it if that connection is a ConnectionProxy. The proxy may come from a lazy data source, and the action would make that data source connect too early.
+          // Run the action at once if Hibernate already has its connection. Do not run it if that
+          // connection is a ConnectionProxy. The proxy may come from a lazy data source, and the
+          // action would make that data source connect too early.
           if (runsEarly
               && session.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected()
               && !hook.original.getConnection().isWrapperFor(ConnectionProxy.class)) {

@@ -18,7 +18,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.PropertySource;
 
 /**
- * Logs the {@code outbox.*} properties that nothing binds, which are usually typing errors. An unknown property does not make the startup fail, because the application's own code may read it.
+ * Logs the {@code outbox.*} properties that nothing binds, which are usually typing errors. An
+ * unknown property does not make the startup fail, because the application's own code may read it.
  */
 public final class UnknownProperties implements SmartInitializingSingleton {
 

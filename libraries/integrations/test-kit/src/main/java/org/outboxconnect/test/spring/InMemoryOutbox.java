@@ -79,7 +79,9 @@ public final class InMemoryOutbox implements Outbox {
 
   private CommittedEvent stored(OutboxEvent event) {
     if (event.aggregateType().startsWith(Envelope.TYPE_PREFIX)) {
-      // This event is a Kafka record that was sent through an OutboxProducer. The event's public methods do not return all parts of that record, but the row that the writer would store has them all. So build that row and decode it.
+      // This event is a Kafka record that was sent through an OutboxProducer. The event's public
+      // methods do not return all parts of that record, but the row that the writer would store has
+      // them all. So build that row and decode it.
       return StoredEvents.decode(
           converter.writer().rows(List.of(event), Integer.MAX_VALUE).get(0),
           Map.of(PayloadFormat.MARKER, PayloadFormat.BYTES.marker()));

@@ -22,8 +22,9 @@ final class InMemoryOutboxBeans {
   }
 
   /**
-   * Forwards the events of Spring's {@code publishEvent} to the outbox. The starter's own {@link EventForwarder} normally forwards them, but a Spring Boot test slice does not load that bean. If the starter's forwarder is
-   * present, this listener does nothing.
+   * Forwards the events of Spring's {@code publishEvent} to the outbox. The starter's own {@link
+   * EventForwarder} normally forwards them, but a Spring Boot test slice does not load that bean.
+   * If the starter's forwarder is present, this listener does nothing.
    */
   @Bean
   ApplicationListener<ApplicationEvent> inMemoryOutboxForwarder(ListableBeanFactory beans) {

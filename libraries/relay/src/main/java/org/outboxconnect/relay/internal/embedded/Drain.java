@@ -21,9 +21,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the <i>drain</i>, which is the phase in which a closing relay publishes the events that
- * were committed before the close. The relay stops reading as soon as one read reaches the end of the outbox, so writers that keep adding events cannot prolong the drain. This class also reports the events that the relay leaves unpublished.
+ * were committed before the close. The relay stops reading as soon as one read reaches the end of
+ * the outbox, so writers that keep adding events cannot prolong the drain. This class also reports
+ * the events that the relay leaves unpublished.
  *
- * <p>A <i>session</i> is the relay's access to the outbox ({@link StoreSession}). A <i>peer</i> is another live relay of the same outbox. If a peer can publish the remaining events, the closing relay leaves those events to the peer.
+ * <p>A <i>session</i> is the relay's access to the outbox ({@link StoreSession}). A <i>peer</i> is
+ * another live relay of the same outbox. If a peer can publish the remaining events, the closing
+ * relay leaves those events to the peer.
  */
 final class Drain {
 
@@ -63,7 +67,9 @@ final class Drain {
 
   private @Nullable Object call(StoreSession target, Method method, Object @Nullable [] arguments)
       throws Throwable {
-    // Note before the call whether the drain has begun. A read that started before the drain can miss an event that was committed just before the close. Such a read therefore does not prove that all events have been read.
+    // Note before the call whether the drain has begun. A read that started before the drain can
+    // miss an event that was committed just before the close. Such a read therefore does not prove
+    // that all events have been read.
     boolean isDraining = hasBegun;
     if (isDraining && method.getName().equals("awaitCommit")) {
       return true;
@@ -125,7 +131,9 @@ final class Drain {
 
   /**
    * Makes the next read query the database. Some session implementations skip their queries while
-   * the outbox seems idle. Without this call, such a session might not see an event that was committed just before the close, because the database's notification of that commit may not have arrived yet.
+   * the outbox seems idle. Without this call, such a session might not see an event that was
+   * committed just before the close, because the database's notification of that commit may not
+   * have arrived yet.
    */
   void expectEvents() {
     hasReadAll = false;
@@ -140,10 +148,16 @@ final class Drain {
 
   /**
    * Whether a peer would publish the remaining events.
- *
- * <p>Once an embedded relay is connected to Kafka, it <i>declares</i> its Kafka cluster, which means that it records the cluster in the database for its peers to see (see {@link Destination}). A Kafka Connect task never declares a cluster. A peer without a declared cluster is therefore either an embedded relay that cannot reach Kafka, or a Connect task.
- *
- * <p>If a peer has declared a cluster, the result is true. If there are peers but none has declared a cluster, this method normally assumes that they cannot reach Kafka, and returns false. But if this relay has not been able to acquire all buckets, the method assumes that a Connect task owns the other buckets, and returns true.
+   *
+   * <p>Once an embedded relay is connected to Kafka, it <i>declares</i> its Kafka cluster, which
+   * means that it records the cluster in the database for its peers to see (see {@link
+   * Destination}). A Kafka Connect task never declares a cluster. A peer without a declared cluster
+   * is therefore either an embedded relay that cannot reach Kafka, or a Connect task.
+   *
+   * <p>If a peer has declared a cluster, the result is true. If there are peers but none has
+   * declared a cluster, this method normally assumes that they cannot reach Kafka, and returns
+   * false. But if this relay has not been able to acquire all buckets, the method assumes that a
+   * Connect task owns the other buckets, and returns true.
    */
   boolean hasPeer() throws StoreException {
     Map<Integer, String> peers = session == null ? Map.of() : session.destinations();

@@ -85,9 +85,15 @@ public final class EmbeddedSettings extends RelaySettings {
   }
 
   /**
-   * Whether one relay should own all buckets. If {@code buckets.shared} is set, that setting decides.
- *
- * <p>Otherwise, the answer depends on <i>explicit topics</i>. An explicit topic is a topic that the event itself names, as a record from a {@code KafkaTemplate} does. The consumers of such a topic may rely on receiving records of different keys in the order in which a single producer sent them. Several relays could not keep that order. One relay therefore owns all buckets if explicit topics are configured, provided that the store keeps the order of events across aggregates.
+   * Whether one relay should own all buckets. If {@code buckets.shared} is set, that setting
+   * decides.
+   *
+   * <p>Otherwise, the answer depends on <i>explicit topics</i>. An explicit topic is a topic that
+   * the event itself names, as a record from a {@code KafkaTemplate} does. The consumers of such a
+   * topic may rely on receiving records of different keys in the order in which a single producer
+   * sent them. Several relays could not keep that order. One relay therefore owns all buckets if
+   * explicit topics are configured, provided that the store keeps the order of events across
+   * aggregates.
    */
   @Override
   protected boolean wantsOneOwner(boolean keepsOrder) {

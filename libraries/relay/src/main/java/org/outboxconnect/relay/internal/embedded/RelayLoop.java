@@ -106,9 +106,14 @@ public final class RelayLoop implements AutoCloseable {
   }
 
   /**
-   * Fails if another live relay sends the same outbox to other topics or to another Kafka cluster. For this comparison, each relay <i>declares</i> its topics and its cluster, which means that it makes them visible to the other relays through the database. This method also declares those of this relay.
- *
- * <p>A relay learns its cluster's ID only when it connects to Kafka. If another relay has declared a cluster, this method therefore waits for a connection to Kafka before it compares. Otherwise, it does not wait for Kafka.
+   * Fails if another live relay sends the same outbox to other topics or to another Kafka cluster.
+   * For this comparison, each relay <i>declares</i> its topics and its cluster, which means that it
+   * makes them visible to the other relays through the database. This method also declares those of
+   * this relay.
+   *
+   * <p>A relay learns its cluster's ID only when it connects to Kafka. If another relay has
+   * declared a cluster, this method therefore waits for a connection to Kafka before it compares.
+   * Otherwise, it does not wait for Kafka.
    */
   private void requireAgreement(Destination destination) throws StoreException {
     try {
@@ -139,7 +144,9 @@ public final class RelayLoop implements AutoCloseable {
         try {
           pollOrWait();
         } catch (VirtualMachineError e) {
-          // Only remember the error here, and recover in the next iteration. The recovery needs memory, so it can throw another VirtualMachineError. In this catch block, that second error would end the thread. In the try block, it only leads to another attempt.
+          // Only remember the error here, and recover in the next iteration. The recovery needs
+          // memory, so it can throw another VirtualMachineError. In this catch block, that second
+          // error would end the thread. In the try block, it only leads to another attempt.
           fatal = e;
           TimeUnit.SECONDS.sleep(RECONNECT_SECONDS);
         }

@@ -26,13 +26,16 @@ public final class Buckets {
 
   /**
    * The longest time for which a relay keeps a bucket that it is handing over to another relay.
-   * During this time, the old owner waits for Kafka to acknowledge or refuse the events in flight. If an event
-   * is still in flight afterwards, the new owner may send it a second time.
+   * During this time, the old owner waits for Kafka to acknowledge or refuse the events in flight.
+   * If an event is still in flight afterwards, the new owner may send it a second time.
    */
   private static final long HANDOVER_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /**
-   * The number of failed attempts to acquire buckets after which a warning is logged. A shorter wait can be normal: if a relay's machine vanishes, that relay keeps its buckets until the database ends its session. After this many attempts, the database has ended any such session, so a live relay must be holding the buckets.
+   * The number of failed attempts to acquire buckets after which a warning is logged. A shorter
+   * wait can be normal: if a relay's machine vanishes, that relay keeps its buckets until the
+   * database ends its session. After this many attempts, the database has ended any such session,
+   * so a live relay must be holding the buckets.
    */
   private static final int USUAL_ATTEMPTS = 30;
 
@@ -162,11 +165,17 @@ public final class Buckets {
   }
 
   /**
-   * Acquires all buckets or none. This method is used if the settings make one relay own all buckets, so that the events of different aggregates can stay in order. If the relay read only some buckets, it would send their events ahead of older events in the other buckets.
- *
- * <p>Bucket 0 is acquired first. If two relays compete, only the relay that gets bucket 0 goes on to acquire the rest.
- *
- * <p>This method deliberately does not call {@link StoreSession#share}, which joins the relays that divide the buckets among themselves. Such relays may still be running, for example relays of an earlier release. If this relay joined them, they would leave a share of the buckets free for it. This relay never takes only a share, so no relay would read the free buckets.
+   * Acquires all buckets or none. This method is used if the settings make one relay own all
+   * buckets, so that the events of different aggregates can stay in order. If the relay read only
+   * some buckets, it would send their events ahead of older events in the other buckets.
+   *
+   * <p>Bucket 0 is acquired first. If two relays compete, only the relay that gets bucket 0 goes on
+   * to acquire the rest.
+   *
+   * <p>This method deliberately does not call {@link StoreSession#share}, which joins the relays
+   * that divide the buckets among themselves. Such relays may still be running, for example relays
+   * of an earlier release. If this relay joined them, they would leave a share of the buckets free
+   * for it. This relay never takes only a share, so no relay would read the free buckets.
    */
   private boolean acquireAll(StoreSession session) throws StoreException {
     if (!owned.addAll(session.acquire(Set.of(0)))) {

@@ -12,7 +12,11 @@ import org.outboxconnect.relay.store.StoreSession;
  * divide the events by aggregate, so if they disagreed, each would send its share to a different
  * place.
  *
- * <p>A relay's <i>destination</i> is its topic pattern together with its Kafka cluster. Each relay <i>declares</i> its destination, which means that it makes a digest of the destination visible to the other relays through the database. On PostgreSQL, the digest is part of the key of an advisory lock, so it is limited to 32 bits. It has 16 bits for the topic pattern and 16 bits for the cluster. The cluster's bits are 0 while the relay does not know its cluster.
+ * <p>A relay's <i>destination</i> is its topic pattern together with its Kafka cluster. Each relay
+ * <i>declares</i> its destination, which means that it makes a digest of the destination visible to
+ * the other relays through the database. On PostgreSQL, the digest is part of the key of an
+ * advisory lock, so it is limited to 32 bits. It has 16 bits for the topic pattern and 16 bits for
+ * the cluster. The cluster's bits are 0 while the relay does not know its cluster.
  */
 public final class Destination {
 
@@ -44,7 +48,9 @@ public final class Destination {
    * Declares this relay's destination to the other relays, unless it has already done so. If a live
    * relay has another destination, this method fails before it declares anything.
    *
-   * <p>The check has to come first, because a misconfigured relay keeps retrying. If that relay declared its wrong destination before each check, a correctly configured relay could see the wrong destination and fail too.
+   * <p>The check has to come first, because a misconfigured relay keeps retrying. If that relay
+   * declared its wrong destination before each check, a correctly configured relay could see the
+   * wrong destination and fail too.
    *
    * @param cluster the cluster's ID; null if this relay does not know it
    * @throws StoreException of the given {@code kind} if a live relay has another destination

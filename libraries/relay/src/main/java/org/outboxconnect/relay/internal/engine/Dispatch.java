@@ -76,9 +76,14 @@ final class Dispatch {
   }
 
   /**
-   * Tests whether a parked row passes the connector's SMTs and converters, if there are any. The relay retries the parked event only after the row has passed. The test does not send the row to Kafka. It is unrelated to the parameter {@code probes} of {@link #send}, whose events are really sent.
- *
- * <p>If the row has become invalid since it was parked, this method skips the test and reports that the row has passed. The relay then retries the row, and {@link #send} parks it again, with the violated rule as the reason.
+   * Tests whether a parked row passes the connector's SMTs and converters, if there are any. The
+   * relay retries the parked event only after the row has passed. The test does not send the row to
+   * Kafka. It is unrelated to the parameter {@code probes} of {@link #send}, whose events are
+   * really sent.
+   *
+   * <p>If the row has become invalid since it was parked, this method skips the test and reports
+   * that the row has passed. The relay then retries the row, and {@link #send} parks it again, with
+   * the violated rule as the reason.
    */
   CompletableFuture<Boolean> probe(EventRow row) {
     boolean isValid =
@@ -146,7 +151,9 @@ final class Dispatch {
   }
 
   /**
-   * Acts on the acknowledgements, discards the refusals, and returns how many outcomes have arrived. The engine calls this method when it finishes. The producer may already be closed at that time, which makes sends fail through no fault of their events.
+   * Acts on the acknowledgements, discards the refusals, and returns how many outcomes have
+   * arrived. The engine calls this method when it finishes. The producer may already be closed at
+   * that time, which makes sends fail through no fault of their events.
    */
   int settleAcknowledged(long maxMillis) throws InterruptedException {
     List<Outcomes.Outcome> taken = outcomes.take(maxMillis);
@@ -212,7 +219,9 @@ final class Dispatch {
   }
 
   /**
-   * Removes all events from the sender's queue without sending them. A normal read of the outbox may skip events that have been read before. To get the removed events again, the caller has to request a rescan, which makes the next reads consider all unpublished events.
+   * Removes all events from the sender's queue without sending them. A normal read of the outbox
+   * may skip events that have been read before. To get the removed events again, the caller has to
+   * request a rescan, which makes the next reads consider all unpublished events.
    */
   void withdrawAll() {
     withdraw(event -> true);

@@ -41,8 +41,16 @@ public final class Engine implements AutoCloseable {
    * The interval of the periodic rescan, which makes the reads consider all unpublished events
    * again. Normal reads skip <i>held</i> events. These are waiting events that {@link
    * StoreSession#hold} has moved out of the range of rows that reads examine.
- *
- * <p>The engine requests a rescan by itself when it knows that held events can be sent. The periodic rescan finds the held events that the engine would not look for. This can happen in two cases: <ul> <li>An event became held while a <i>replay</i> was queueing it. A replay is an operator's request to publish stored events again. <li>Someone has moved an event out of the examined range by changing the database manually. </ul>
+   *
+   * <p>The engine requests a rescan by itself when it knows that held events can be sent. The
+   * periodic rescan finds the held events that the engine would not look for. This can happen in
+   * two cases:
+   *
+   * <ul>
+   *   <li>An event became held while a <i>replay</i> was queueing it. A replay is an operator's
+   *       request to publish stored events again.
+   *   <li>Someone has moved an event out of the examined range by changing the database manually.
+   * </ul>
    */
   private static final long RESCAN_NANOS = TimeUnit.HOURS.toNanos(1);
 
@@ -174,7 +182,8 @@ public final class Engine implements AutoCloseable {
 
   /**
    * Parks an event at once. The host normally reports a failed send through the message's {@link
-   * Outcomes.Receipt}, and a later poll acts on that report. The host calls this method instead if it cannot rely on a later poll, as when the event has made the Connect task fail.
+   * Outcomes.Receipt}, and a later poll acts on that report. The host calls this method instead if
+   * it cannot rely on a later poll, as when the event has made the Connect task fail.
    */
   public void park(Outcomes.Receipt receipt, Refusal refusal) throws StoreException {
     dispatch.refused(receipt.event(), receipt.topic(), refusal, Refusal.Consequence.PARK);
@@ -287,8 +296,9 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Ends the engine's work before the host stops. This method waits briefly for the events in flight, and then marks the acknowledged events as published. It discards refusals, because the host may have closed its producer, which makes sends
-   * fail through no fault of the events.
+   * Ends the engine's work before the host stops. This method waits briefly for the events in
+   * flight, and then marks the acknowledged events as published. It discards refusals, because the
+   * host may have closed its producer, which makes sends fail through no fault of the events.
    *
    * @param waits whether to wait for the events in flight; false if the producer is known to be
    *     stuck

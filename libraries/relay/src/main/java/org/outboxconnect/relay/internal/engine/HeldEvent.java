@@ -5,9 +5,15 @@ import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.Parked.State;
 
 /**
- * An event that could not be published, and is being retried or is parked. This class counts the attempts to send the event. {@link HeldEvents} tracks all such events.
+ * An event that could not be published, and is being retried or is parked. This class counts the
+ * attempts to send the event. {@link HeldEvents} tracks all such events.
  *
- * <p>If an event is parked for a failure in an SMT or a converter, the relay retries it automatically, a limited number of times. The number of these retries is not stored separately, but is derived from the stored attempts and the stored reason. When the event is parked, {@link #attempts} is set to a starting value that depends only on the reason and the configured maximum of attempts. Each failed retry adds one. The number of failed retries is therefore the attempts minus the starting value, even after a relay has loaded the event again.
+ * <p>If an event is parked for a failure in an SMT or a converter, the relay retries it
+ * automatically, a limited number of times. The number of these retries is not stored separately,
+ * but is derived from the stored attempts and the stored reason. When the event is parked, {@link
+ * #attempts} is set to a starting value that depends only on the reason and the configured maximum
+ * of attempts. Each failed retry adds one. The number of failed retries is therefore the attempts
+ * minus the starting value, even after a relay has loaded the event again.
  */
 final class HeldEvent {
 
@@ -55,7 +61,9 @@ final class HeldEvent {
   }
 
   /**
-   * Counts a failed automatic retry of a parked event. If {@code why} again names a failure in an SMT or a converter, the event keeps its original reason. A new reason could change the starting value that {@link #failedRetries} subtracts from the attempts.
+   * Counts a failed automatic retry of a parked event. If {@code why} again names a failure in an
+   * SMT or a converter, the event keeps its original reason. A new reason could change the starting
+   * value that {@link #failedRetries} subtracts from the attempts.
    */
   void countFailedRetry(String why) {
     attempts++;
@@ -71,8 +79,10 @@ final class HeldEvent {
   }
 
   /**
-   * The starting value of {@link #attempts} for an event that is parked for a failure in an SMT or a converter. If the connector could reproduce the failure, it parks the event after one attempt.
-   * If it could not, the exception is unknown and the reason is {@link Refusal#UNKNOWN_IN_CHAIN}. The event is then parked after {@code maxAttempts} attempts.
+   * The starting value of {@link #attempts} for an event that is parked for a failure in an SMT or
+   * a converter. If the connector could reproduce the failure, it parks the event after one
+   * attempt. If it could not, the exception is unknown and the reason is {@link
+   * Refusal#UNKNOWN_IN_CHAIN}. The event is then parked after {@code maxAttempts} attempts.
    */
   private int attemptsBeforeParking(int maxAttempts) {
     return reason.equals(Refusal.UNKNOWN_IN_CHAIN) ? maxAttempts : 1;

@@ -30,9 +30,14 @@ import org.slf4j.LoggerFactory;
 /**
  * Tracks the events that cannot be published, and the aggregates whose later events wait for them.
  * In this class, a <i>held</i> event is an event that has failed, and is either being retried or
- * parked. The relay parks a held event when the event has used up its attempts, or if a retry cannot succeed. Each attempt is recorded in the database before it is made, so that a crash does not reset the count of attempts.
+ * parked. The relay parks a held event when the event has used up its attempts, or if a retry
+ * cannot succeed. Each attempt is recorded in the database before it is made, so that a crash does
+ * not reset the count of attempts.
  *
- * <p>An event that was parked for a failure in an SMT or a converter still gets a few automatic retries (see {@link ParkedRetries}). Before such a retry, the relay <i>probes</i> the event: it runs the event through the SMTs and converters without sending it. The event is sent only after it has passed a probe.
+ * <p>An event that was parked for a failure in an SMT or a converter still gets a few automatic
+ * retries (see {@link ParkedRetries}). Before such a retry, the relay <i>probes</i> the event: it
+ * runs the event through the SMTs and converters without sending it. The event is sent only after
+ * it has passed a probe.
  */
 public final class HeldEvents {
 
@@ -103,7 +108,10 @@ public final class HeldEvents {
   /**
    * Whether so many events are held that nothing new may be read.
    *
-   * <p>Suppose that an earlier {@link StoreSession} has left {@link #MAX_EVENTS} held events in the store. A held event can be retried only after the events before it have been read and sent. If the current session stopped reading at once, it could never retry the held events. The result therefore stays false until the reads of the current session have reached the last held event.
+   * <p>Suppose that an earlier {@link StoreSession} has left {@link #MAX_EVENTS} held events in the
+   * store. A held event can be retried only after the events before it have been read and sent. If
+   * the current session stopped reading at once, it could never retry the held events. The result
+   * therefore stays false until the reads of the current session have reached the last held event.
    */
   boolean isFull() {
     return held.size() >= MAX_EVENTS && session.hasReached(held.lastKey());
@@ -143,7 +151,11 @@ public final class HeldEvents {
   /**
    * Converts a stored entry into a held event.
    *
-   * <p>An event can name its own topic, if that topic is in the relay's setting {@code explicit.topics}. During a rolling deployment, another relay may have a shorter list, or may run a version without that setting. That relay can park an event that this relay would accept. So if this relay's list is not empty, it retries the events that were parked because their topic was not listed, or because of their payload.
+   * <p>An event can name its own topic, if that topic is in the relay's setting {@code
+   * explicit.topics}. During a rolling deployment, another relay may have a shorter list, or may
+   * run a version without that setting. That relay can park an event that this relay would accept.
+   * So if this relay's list is not empty, it retries the events that were parked because their
+   * topic was not listed, or because of their payload.
    */
   private HeldEvent heldAs(Parked parked) {
     boolean mayPassNow =

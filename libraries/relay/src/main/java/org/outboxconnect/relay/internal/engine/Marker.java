@@ -34,7 +34,9 @@ public final class Marker implements AutoCloseable {
   public static final int BACKGROUND_MIN_EVENTS = 500;
 
   /**
-   * The divisor for the session's share of the marking. When events are marked in the background, the session still marks {@code 1 / SESSION_SHARE} of them itself. The session also has to read the events, so this small share keeps both connections equally busy.
+   * The divisor for the session's share of the marking. When events are marked in the background,
+   * the session still marks {@code 1 / SESSION_SHARE} of them itself. The session also has to read
+   * the events, so this small share keeps both connections equally busy.
    */
   private static final int SESSION_SHARE = 5;
 
@@ -87,7 +89,9 @@ public final class Marker implements AutoCloseable {
   /**
    * Marks all acknowledged events as published, through the session.
    *
-   * @param mustCommit whether to commit synchronously even if there is no event to mark. Such a commit confirms that the session still owns its buckets, and that the rows that it has read are durable
+   * @param mustCommit whether to commit synchronously even if there is no event to mark. Such a
+   *     commit confirms that the session still owns its buckets, and that the rows that it has read
+   *     are durable
    */
   void mark(boolean mustCommit) throws StoreException {
     await();
@@ -102,8 +106,11 @@ public final class Marker implements AutoCloseable {
   /**
    * Marks the acknowledged events, and commits synchronously in the session. That commit confirms
    * that the rows just read are durable, so that they may be sent.
- *
- * <p>The acknowledged events may be marked in the background. They then still count as in flight while the next events are sent. Background marking is therefore used only if the acknowledged and the next events together stay within the limit on events in flight. After a crash, every unmarked event is sent again, so that limit bounds the number of duplicates.
+   *
+   * <p>The acknowledged events may be marked in the background. They then still count as in flight
+   * while the next events are sent. Background marking is therefore used only if the acknowledged
+   * and the next events together stay within the limit on events in flight. After a crash, every
+   * unmarked event is sent again, so that limit bounds the number of duplicates.
    *
    * @param nextEvents how many events are about to be sent
    */
@@ -138,9 +145,12 @@ public final class Marker implements AutoCloseable {
 
   /**
    * Marks the acknowledged events, unless this method has done so within the last {@link
-   * #GROUP_NANOS}. If it has, marking is deferred until after a later read. Events that follow each other closely thus share a commit, which matters because each commit delays the next event.
- *
- * <p>Marking is never deferred while any event is parked or being retried (see {@link HeldEvents}). The later events of that event's aggregate wait until the event is marked, so deferring would delay them.
+   * #GROUP_NANOS}. If it has, marking is deferred until after a later read. Events that follow each
+   * other closely thus share a commit, which matters because each commit delays the next event.
+   *
+   * <p>Marking is never deferred while any event is parked or being retried (see {@link
+   * HeldEvents}). The later events of that event's aggregate wait until the event is marked, so
+   * deferring would delay them.
    */
   void markAfterSending() throws StoreException {
     if (time.nanos() - nextGroupNanos >= 0 || !held.events().isEmpty()) {

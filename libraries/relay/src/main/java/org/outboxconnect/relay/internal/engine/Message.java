@@ -14,8 +14,12 @@ import org.outboxconnect.records.internal.header.SendTimes;
  * An event that is ready to be sent.
  *
  * @param payload the payload as it is stored; {@code format} decodes it into the record's value
- * @param original null, unless the application wrote the event by sending a record to the outbox through a Kafka producer. This component then holds the parts of that original record, such as its key and headers. Those headers precede the headers that the relay adds
- * @param timestampExpiry the time, in epoch milliseconds, at which the original record's timestamp expires. If the relay sends the record later, the record gets the current time instead; see {@link SendTimes#expiry}
+ * @param original null, unless the application wrote the event by sending a record to the outbox
+ *     through a Kafka producer. This component then holds the parts of that original record, such
+ *     as its key and headers. Those headers precede the headers that the relay adds
+ * @param timestampExpiry the time, in epoch milliseconds, at which the original record's timestamp
+ *     expires. If the relay sends the record later, the record gets the current time instead; see
+ *     {@link SendTimes#expiry}
  */
 public record Message(
     Outcomes.Receipt receipt,
@@ -48,7 +52,8 @@ public record Message(
   /**
    * Calls the action for each header that the relay adds, in order. A record that was written
    * through a Kafka producer gets only the headers that identify its delivery, such as {@code
-   * eventId}. Any other event gets all headers. The header {@code id} then comes last, as it does in the records of Debezium's outbox transform, EventRouter.
+   * eventId}. Any other event gets all headers. The header {@code id} then comes last, as it does
+   * in the records of Debezium's outbox transform, EventRouter.
    */
   public void forEachHeader(BiConsumer<String, String> action) {
     if (original != null) {

@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
  * Tracks the topics and partitions that currently refuse all events. Such a state is called an
  * <i>outage</i>. The affected events are <i>suspended</i>, which means that they wait in the
  * outbox. After each backoff, one of these events is sent to test whether the outage has ended.
- * This class calls that event the <i>probe</i>. The other events follow only when Kafka has acknowledged the probe, so no event can arrive out of order when the outage ends.
+ * This class calls that event the <i>probe</i>. The other events follow only when Kafka has
+ * acknowledged the probe, so no event can arrive out of order when the outage ends.
  *
  * <p>The first probe is found by a rescan, which reads the unpublished events again from the start.
  * The probe is therefore the oldest unpublished event of its aggregate. Later tests send the same
@@ -112,9 +113,13 @@ final class Outages {
    * has no probe that can be sent again, this method requests a rescan, and the next query finds a
    * new probe.
    *
-   * <p>The caller must send the probes in the returned order. When one probe is refused, the probes that are queued behind it are not sent. Suppose that topic A stays unavailable, while topic B has recovered. If A's probe always came first, B's probe would never be sent. The list therefore ends with the probe of the outage that had the most recent refusal.
+   * <p>The caller must send the probes in the returned order. When one probe is refused, the probes
+   * that are queued behind it are not sent. Suppose that topic A stays unavailable, while topic B
+   * has recovered. If A's probe always came first, B's probe would never be sent. The list
+   * therefore ends with the probe of the outage that had the most recent refusal.
    *
-   * @param isParked tells whether an event is parked. A parked event is retried on its own schedule, so it is not sent again as a probe
+   * @param isParked tells whether an event is parked. A parked event is retried on its own
+   *     schedule, so it is not sent again as a probe
    */
   List<Event> dueProbes(Predicate<Event> isParked) {
     List<Event> due = new ArrayList<>();
@@ -125,7 +130,9 @@ final class Outages {
             .toList()) {
       Event probe = outage.probe;
       if (probe != null && outage.repeatsProbe && !isParked.test(probe)) {
-        // Clear repeatsProbe, because this probe may never be sent: another relay may already have published the event. The next call of this method then looks for a new probe. If the probe is sent, sent() sets repeatsProbe again.
+        // Clear repeatsProbe, because this probe may never be sent: another relay may already have
+        // published the event. The next call of this method then looks for a new probe. If the
+        // probe is sent, sent() sets repeatsProbe again.
         outage.repeatsProbe = false;
         due.add(probe);
       } else {
@@ -139,7 +146,9 @@ final class Outages {
   }
 
   /**
-   * Lets the next call of {@link #dueProbes} return the given probes again. Call it if the probes could not be sent because the store's read returned no batch at all. Otherwise {@code dueProbes} would look for new probes, which takes a rescan.
+   * Lets the next call of {@link #dueProbes} return the given probes again. Call it if the probes
+   * could not be sent because the store's read returned no batch at all. Otherwise {@code
+   * dueProbes} would look for new probes, which takes a rescan.
    */
   void keepProbes(List<Event> unread) {
     all()

@@ -10,9 +10,15 @@ import java.util.function.Predicate;
 /**
  * Decides when a relay retries an event that is parked for a failure in an SMT or a converter.
  *
- * <p>A <i>real retry</i> passes the event to Kafka Connect to be sent. If a real retry fails, it can stop or block the Connect task. So the event is first <i>probed</i>: another thread runs it through the SMTs and converters without sending it. Such a probe is unrelated to the CDC relay's test row, which is also called a probe. Probes are repeated as often as necessary, and the event is sent only when it has passed a probe.
+ * <p>A <i>real retry</i> passes the event to Kafka Connect to be sent. If a real retry fails, it
+ * can stop or block the Connect task. So the event is first <i>probed</i>: another thread runs it
+ * through the SMTs and converters without sending it. Such a probe is unrelated to the CDC relay's
+ * test row, which is also called a probe. Probes are repeated as often as necessary, and the event
+ * is sent only when it has passed a probe.
  *
- * <p>A real retry can still fail, for two reasons. A probe can give a wrong result, and a probe that cannot be run counts as passed. The number of real retries is therefore limited. Not thread-safe.
+ * <p>A real retry can still fail, for two reasons. A probe can give a wrong result, and a probe
+ * that cannot be run counts as passed. The number of real retries is therefore limited. Not
+ * thread-safe.
  *
  * @param <K> identifies an event
  */
@@ -137,7 +143,10 @@ public final class ParkedRetries<K> {
 
   /**
    * Schedules the entry's next probe. The backoff is half of the time since the entry was added,
-   * but stays between {@link #MIN_BACKOFF_NANOS} and {@link #MAX_BACKOFF_NANOS}. The backoff thus grows with the duration of the fault that makes the probes fail. Once that fault has ended, the event waits for at most half the fault's duration, or for the minimum backoff if that is longer.
+   * but stays between {@link #MIN_BACKOFF_NANOS} and {@link #MAX_BACKOFF_NANOS}. The backoff thus
+   * grows with the duration of the fault that makes the probes fail. Once that fault has ended, the
+   * event waits for at most half the fault's duration, or for the minimum backoff if that is
+   * longer.
    */
   private Entry backedOff(Entry entry) {
     long now = ticker.nanos();

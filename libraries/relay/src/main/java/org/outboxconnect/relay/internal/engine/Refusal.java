@@ -13,14 +13,19 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Causes;
 
 /**
- * Describes why a record was not published. In the names of this class, the <i>chain</i> is the connector's SMTs and converters.
+ * Describes why a record was not published. In the names of this class, the <i>chain</i> is the
+ * connector's SMTs and converters.
  *
- * <p>Under Kafka Connect, the worker can report a record as not published before the producer has reported the error. The refusal is then created without an error, and {@link #explain} adds the error later. A caller can rely on such a refusal only once the worker has moved on to the next record.
+ * <p>Under Kafka Connect, the worker can report a record as not published before the producer has
+ * reported the error. The refusal is then created without an error, and {@link #explain} adds the
+ * error later. A caller can rely on such a refusal only once the worker has moved on to the next
+ * record.
  */
 public final class Refusal {
 
   /**
-   * The refusal for a send that was cancelled, for example because the producer was closed. The record was not at fault, and may be sent again at once.
+   * The refusal for a send that was cancelled, for example because the producer was closed. The
+   * record was not at fault, and may be sent again at once.
    */
   public static final Refusal CANCELLED = new Refusal(false);
 
@@ -99,7 +104,17 @@ public final class Refusal {
   }
 
   /**
-   * Whether the stored reason of a parked event stands for a failure in an SMT or a converter. The text of the reason shows why the event was parked: <ul> <li>If the event has broken a validation rule, the reason is the rule's name, which is in lower case. <li>If Kafka has refused the individual record, the reason is the name of one of the exceptions in {@link #ERRORS_OF_RECORD}. <li>If an SMT or a converter has failed, the reason is the name of any other exception, or {@link #UNKNOWN_IN_CHAIN}. </ul>
+   * Whether the stored reason of a parked event stands for a failure in an SMT or a converter. The
+   * text of the reason shows why the event was parked:
+   *
+   * <ul>
+   *   <li>If the event has broken a validation rule, the reason is the rule's name, which is in
+   *       lower case.
+   *   <li>If Kafka has refused the individual record, the reason is the name of one of the
+   *       exceptions in {@link #ERRORS_OF_RECORD}.
+   *   <li>If an SMT or a converter has failed, the reason is the name of any other exception, or
+   *       {@link #UNKNOWN_IN_CHAIN}.
+   * </ul>
    */
   static boolean isReasonInChain(String reason) {
     boolean isException = !reason.isEmpty() && Character.isUpperCase(reason.charAt(0));
@@ -138,7 +153,10 @@ public final class Refusal {
     error = cause;
   }
 
-  /** Whether any other record for the same topic, or for the affected {@link #partition()}, would have been refused too. */
+  /**
+   * Whether any other record for the same topic, or for the affected {@link #partition()}, would
+   * have been refused too.
+   */
   public boolean isOutage() {
     return consequence() == Consequence.SUSPEND_TOPIC;
   }

@@ -73,7 +73,9 @@ public class RelaySettings extends AbstractConfig {
   private static final String WAIT = "wait";
 
   /**
-   * The margin in the size limit above which the relay does not load a stored event. A stored event can be larger than its Kafka record, because of Base64 and of headers that are not sent. The limit for a stored event is therefore twice the size limit of a record, plus this margin.
+   * The margin in the size limit above which the relay does not load a stored event. A stored event
+   * can be larger than its Kafka record, because of Base64 and of headers that are not sent. The
+   * limit for a stored event is therefore twice the size limit of a record, plus this margin.
    */
   private static final long STORED_MARGIN_BYTES = 1024 * 1024;
 
@@ -229,7 +231,8 @@ public class RelaySettings extends AbstractConfig {
    * Whether one relay should own all buckets. This applies only to a host that normally divides the
    * buckets among the running relays.
    *
-   * @param keepsOrder whether a relay that owns all buckets gets all events from the store in order, and not only the events of each aggregate
+   * @param keepsOrder whether a relay that owns all buckets gets all events from the store in
+   *     order, and not only the events of each aggregate
    */
   protected boolean wantsOneOwner(boolean keepsOrder) {
     return false;

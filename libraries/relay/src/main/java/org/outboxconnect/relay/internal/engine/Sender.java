@@ -25,7 +25,9 @@ public interface Sender {
    * Sends messages in this order, now or later, and reports the outcome of each through {@link
    * Outcomes.Receipt#settle}.
    *
-   * <p>After a message has been refused, the sender must not send later messages of the same aggregate until the next call of {@link #awaitReady} has returned. Those messages would reach Kafka before the refused one. The pause gives the engine time to {@link #withdraw} them.
+   * <p>After a message has been refused, the sender must not send later messages of the same
+   * aggregate until the next call of {@link #awaitReady} has returned. Those messages would reach
+   * Kafka before the refused one. The pause gives the engine time to {@link #withdraw} them.
    */
   void add(List<Message> messages) throws InterruptedException;
 

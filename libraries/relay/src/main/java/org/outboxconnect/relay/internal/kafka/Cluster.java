@@ -61,7 +61,9 @@ final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Whether Kafka has been silent for longer than {@link #SILENCE_NANOS}, which means that it has neither answered a probe nor acknowledged a record. This method also starts the next probe if it is due, but does not block.
+   * Whether Kafka has been silent for longer than {@link #SILENCE_NANOS}, which means that it has
+   * neither answered a probe nor acknowledged a record. This method also starts the next probe if
+   * it is due, but does not block.
    */
   boolean isUnreachable() {
     long now = System.nanoTime();

@@ -46,7 +46,8 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
 
   /**
    * If the producer splits more batches than this between two periodic checks, this sender reduces
-   * the batch size. The reason is that Kafka clients up to 4.1 split and retry a batch without end if the batch exceeds the topic's size limit.
+   * the batch size. The reason is that Kafka clients up to 4.1 split and retry a batch without end
+   * if the batch exceeds the topic's size limit.
    */
   private static final int MAX_SPLITS_PER_CHECK = 20;
 
@@ -127,9 +128,12 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   }
 
   /**
-   * Warns about each listed topic that is missing, or that the relay may not write to. The list is the setting that names the topics whose records the application sends through the outbox.
- *
- * <p>Only this warning reveals a misspelled name in the list. Suppose that the list contains {@code ordres} instead of {@code orders}. The application's sends to {@code orders} then bypass the outbox, but their records still arrive in Kafka.
+   * Warns about each listed topic that is missing, or that the relay may not write to. The list is
+   * the setting that names the topics whose records the application sends through the outbox.
+   *
+   * <p>Only this warning reveals a misspelled name in the list. Suppose that the list contains
+   * {@code ordres} instead of {@code orders}. The application's sends to {@code orders} then bypass
+   * the outbox, but their records still arrive in Kafka.
    */
   public void warnAboutMissing(ExplicitTopics listed) throws InterruptedException {
     Set<String> literals = new HashSet<>(listed.entries());
@@ -168,8 +172,10 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
 
   /**
    * Returns the Kafka cluster's ID, or null while this sender is disconnected.
- *
- * <p>This relay announces the cluster to the other relays of the outbox. When one of those relays stops, it leaves its remaining events to any relay that has announced a cluster. A disconnected relay could not publish those events, so this method returns null even if the ID is known.
+   *
+   * <p>This relay announces the cluster to the other relays of the outbox. When one of those relays
+   * stops, it leaves its remaining events to any relay that has announced a cluster. A disconnected
+   * relay could not publish those events, so this method returns null even if the ID is known.
    */
   @Override
   public @Nullable String cluster() {
@@ -216,7 +222,10 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     }
     OrderedProducer current = producer;
     if (current != null && current.isBroken()) {
-      // A producer can break, for example after a failed send. A broken producer cancels all its messages, and the relay then reads their events from the outbox again. To keep the order, the relay must not read an event again while a later event still awaits its cancellation. So call closeProducer here, which waits until every message has been cancelled.
+      // A producer can break, for example after a failed send. A broken producer cancels all its
+      // messages, and the relay then reads their events from the outbox again. To keep the order,
+      // the relay must not read an event again while a later event still awaits its cancellation.
+      // So call closeProducer here, which waits until every message has been cancelled.
       closeProducer();
       if (current.owesOutcomes()) {
         throw abandonSession();
@@ -295,14 +304,17 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
 
   /**
    * Sends the queued messages that fit the {@link SendWindow}, which limits the bytes in flight.
-   * The polling loop calls {@link #awaitReady} during each poll of the outbox. Call this method after a poll only if that call has returned true.
+   * The polling loop calls {@link #awaitReady} during each poll of the outbox. Call this method
+   * after a poll only if that call has returned true.
    */
   public void release() throws InterruptedException {
     OrderedProducer current = requireNonNull(producer);
     Map<String, Integer> partitions = new HashMap<>();
     hasRefused = false;
     int sent = 0;
-    // onOutcome sets hasRefused when a message fails because its topic or partition is unavailable. Stop sending as soon as that happens, because each further send could block until its own timeout.
+    // onOutcome sets hasRefused when a message fails because its topic or partition is unavailable.
+    // Stop sending as soon as that happens, because each further send could block until its own
+    // timeout.
     while (!queue.isEmpty() && !hasRefused && current.hasRoom()) {
       Message message = queue.remove();
       try {

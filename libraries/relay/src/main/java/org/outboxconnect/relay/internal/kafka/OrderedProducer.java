@@ -35,8 +35,9 @@ import org.outboxconnect.relay.internal.engine.Refusal;
  * producer's buffer, the only way to cancel it is to close the producer from its callback, which
  * cancels all other buffered messages too.
  *
- * <p>A {@link Message} is an event that has been prepared for sending. The <i>outcome</i> of a message is either Kafka's acknowledgement or a {@link Refusal}. An
- * <i>outage</i> is a refusal that concerns a whole topic or partition, and not just one message.
+ * <p>A {@link Message} is an event that has been prepared for sending. The <i>outcome</i> of a
+ * message is either Kafka's acknowledgement or a {@link Refusal}. An <i>outage</i> is a refusal
+ * that concerns a whole topic or partition, and not just one message.
  */
 final class OrderedProducer {
 
@@ -53,9 +54,12 @@ final class OrderedProducer {
   private static final int ANY_PARTITION = -1;
 
   /**
-   * A message in flight. Its {@code size} counts against the {@link SendWindow}, which limits the bytes in flight.
- *
- * <p>A <i>probe</i> is a message that is sent to test whether an outage has ended. A probe can stay in flight for the whole outage. It is recorded with the size 0, so that it does not use up the window during that time.
+   * A message in flight. Its {@code size} counts against the {@link SendWindow}, which limits the
+   * bytes in flight.
+   *
+   * <p>A <i>probe</i> is a message that is sent to test whether an outage has ended. A probe can
+   * stay in flight for the whole outage. It is recorded with the size 0, so that it does not use up
+   * the window during that time.
    *
    * @param ownIndex the index of the message's partition; null if the aggregate ID determines the
    *     partition
@@ -63,7 +67,10 @@ final class OrderedProducer {
   private record Sent(
       Receipt receipt, String aggregate, int partitions, @Nullable Integer ownIndex, int size) {
     /**
-     * The part of the topic whose events have to wait if this message fails. When the relay decides whether an event has to wait, it can derive the event's partition only from the aggregate ID. So if the aggregate ID determines this message's partition, only that partition has to wait. If the partition was chosen in any other way, the whole topic has to wait.
+     * The part of the topic whose events have to wait if this message fails. When the relay decides
+     * whether an event has to wait, it can derive the event's partition only from the aggregate ID.
+     * So if the aggregate ID determines this message's partition, only that partition has to wait.
+     * If the partition was chosen in any other way, the whole topic has to wait.
      */
     Partition partition() {
       return ownIndex == null
@@ -126,7 +133,12 @@ final class OrderedProducer {
 
   /**
    * Waits until the {@link SendWindow} allows more bytes in flight, and returns whether messages
-   * can be sent. <p>After a message has failed, this producer cancels the later messages of its aggregate, but only until this method is called. From then on, the caller is responsible for the order. Before the caller sends again, it must therefore process all outcomes, and must itself keep the later events of the failed aggregates from being sent.
+   * can be sent.
+   *
+   * <p>After a message has failed, this producer cancels the later messages of its aggregate, but
+   * only until this method is called. From then on, the caller is responsible for the order. Before
+   * the caller sends again, it must therefore process all outcomes, and must itself keep the later
+   * events of the failed aggregates from being sent.
    */
   synchronized boolean awaitRoom(long maxMillis) throws InterruptedException {
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(maxMillis);

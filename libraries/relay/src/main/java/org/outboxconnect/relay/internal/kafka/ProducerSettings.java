@@ -98,7 +98,10 @@ public final class ProducerSettings {
   }
 
   /**
-   * Serializes a message's payload, and also writes its headers. During a send, a tracing agent sets the header {@code traceparent} to the relay's own span. If the event's headers were already in the record, the agent would overwrite the writer's {@code traceparent}. The serializer runs after the agent, so the headers that it writes reach Kafka unchanged.
+   * Serializes a message's payload, and also writes its headers. During a send, a tracing agent
+   * sets the header {@code traceparent} to the relay's own span. If the event's headers were
+   * already in the record, the agent would overwrite the writer's {@code traceparent}. The
+   * serializer runs after the agent, so the headers that it writes reach Kafka unchanged.
    */
   private static final class MessageSerializer implements Serializer<Message> {
 

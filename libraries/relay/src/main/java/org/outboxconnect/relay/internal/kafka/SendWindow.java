@@ -4,9 +4,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the bytes in flight to the number of bytes that Kafka has recently acknowledged. The limit thus adapts to the speed of the network. If the limit were fixed, messages on a slow link would expire before they are transmitted, and would be sent again.
+ * Limits the bytes in flight to the number of bytes that Kafka has recently acknowledged. The limit
+ * thus adapts to the speed of the network. If the limit were fixed, messages on a slow link would
+ * expire before they are transmitted, and would be sent again.
  *
- * <p>The acknowledged bytes are counted in periods of 4 seconds. The limit is the sum of the previous period and the current, unfinished period, so it covers the last 4 to 8 seconds. Not thread-safe.
+ * <p>The acknowledged bytes are counted in periods of 4 seconds. The limit is the sum of the
+ * previous period and the current, unfinished period, so it covers the last 4 to 8 seconds. Not
+ * thread-safe.
  */
 final class SendWindow {
 

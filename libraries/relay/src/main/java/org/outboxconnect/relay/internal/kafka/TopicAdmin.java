@@ -34,7 +34,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Lists and creates topics, through an admin client that has the same credentials as the producer.
- * Only one thread may use an instance, except that any thread may call {@link #facts} and {@link #close}.
+ * Only one thread may use an instance, except that any thread may call {@link #facts} and {@link
+ * #close}.
  */
 public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
 
@@ -125,7 +126,8 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
   }
 
   /**
-   * Asks Kafka about each topic. The result omits a topic for which Kafka gives no answer. Any thread may call this method.
+   * Asks Kafka about each topic. The result omits a topic for which Kafka gives no answer. Any
+   * thread may call this method.
    */
   public Map<String, TopicFacts> facts(Set<String> topics) throws InterruptedException {
     Map<String, TopicFacts> facts = new HashMap<>();
@@ -191,7 +193,8 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
 
   /**
    * Creates a topic if it does not exist. This method first checks whether the topic exists,
-   * instead of simply trying to create it. The producer may have permission to write to the topic but not to create it. Kafka would then deny the attempt, even if the topic exists.
+   * instead of simply trying to create it. The producer may have permission to write to the topic
+   * but not to create it. Kafka would then deny the attempt, even if the topic exists.
    */
   void createIfMissing(NewTopic topic) throws ExecutionException, InterruptedException {
     try {

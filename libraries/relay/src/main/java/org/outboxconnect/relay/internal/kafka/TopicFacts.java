@@ -115,7 +115,9 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
 
     static Settings of(Config config) {
       boolean checksTime = !text(config, "message.timestamp.type").equals("LogAppendTime");
-      // Before Kafka 4.0, message.timestamp.difference.max.ms is the default for both message.timestamp.before.max.ms and message.timestamp.after.max.ms. Kafka 4.0 does not have that setting, so the default here is then "no limit".
+      // Before Kafka 4.0, message.timestamp.difference.max.ms is the default for both
+      // message.timestamp.before.max.ms and message.timestamp.after.max.ms. Kafka 4.0 does not have
+      // that setting, so the default here is then "no limit".
       long either = number(config, "message.timestamp.difference.max.ms", Long.MAX_VALUE);
       return new Settings(
           Math.min(

@@ -29,9 +29,13 @@ abstract class DocumentInstallable<D extends Definition> implements Installable 
   /**
    * Returns the change that creates the missing objects of this part; empty if nothing is missing.
    *
-   * <p>The application must not already use one of the part's collection names for its own data. If the part is not installed yet, this method checks the names at once. An installation of several parts is thus refused before it has changed anything.
- *
- * <p>If the part is installed and only needs an upgrade, the names are not checked until the change runs. The reason is that {@code outboxctl doctor} calls this method too, and may lack the privileges to check the names.
+   * <p>The application must not already use one of the part's collection names for its own data. If
+   * the part is not installed yet, this method checks the names at once. An installation of several
+   * parts is thus refused before it has changed anything.
+   *
+   * <p>If the part is installed and only needs an upgrade, the names are not checked until the
+   * change runs. The reason is that {@code outboxctl doctor} calls this method too, and may lack
+   * the privileges to check the names.
    */
   @Override
   public Optional<Change> installation() {

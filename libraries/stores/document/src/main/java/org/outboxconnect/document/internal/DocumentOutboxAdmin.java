@@ -143,7 +143,10 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
   }
 
   /**
-   * The age of the oldest waiting event that matches {@code counts}. This method normally finds that event in the list {@code waiting}. But the list is ordered by sequence number and not by age, so it may lack the oldest event if it was cut off at {@link #MAX_COUNTED}. In that case, this method queries the store instead.
+   * The age of the oldest waiting event that matches {@code counts}. This method normally finds
+   * that event in the list {@code waiting}. But the list is ordered by sequence number and not by
+   * age, so it may lack the oldest event if it was cut off at {@link #MAX_COUNTED}. In that case,
+   * this method queries the store instead.
    */
   private Duration oldestAge(List<Item> waiting, Predicate<Item> counts) {
     Stream<Item> candidates =

@@ -97,7 +97,10 @@ record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
   }
 
   /**
-   * Releases parked events, so that the relay retries them. The changed entries are stored together with the {@link SharedState}, which is the state that all relays of the outbox share. That write is a compare-and-swap. If an entry has changed since it was read, the write fails and is attempted again. Each attempt therefore reads the entries afresh.
+   * Releases parked events, so that the relay retries them. The changed entries are stored together
+   * with the {@link SharedState}, which is the state that all relays of the outbox share. That
+   * write is a compare-and-swap. If an entry has changed since it was read, the write fails and is
+   * attempted again. Each attempt therefore reads the entries afresh.
    */
   @Override
   public void release(List<String> ids) {

@@ -17,14 +17,19 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
 /**
- * Replays the published events of a document store. To <i>replay</i> an event is to make it pending (unpublished) again, so that the relay sends it once more. The events of each aggregate are replayed in order.
+ * Replays the published events of a document store. To <i>replay</i> an event is to make it pending
+ * (unpublished) again, so that the relay sends it once more. The events of each aggregate are
+ * replayed in order.
  *
- * <p>An event that an operator has discarded is also marked as published, although it was not delivered. Such an event is replayed only if the selection names its ID.
+ * <p>An event that an operator has discarded is also marked as published, although it was not
+ * delivered. Such an event is replayed only if the selection names its ID.
  */
 final class DocumentReplay implements OutboxAdmin.Replay {
 
   /**
-   * The maximum number of events in a replay. The store has no index that could return published events in order. This class therefore sorts the events in memory, and has to limit their number.
+   * The maximum number of events in a replay. The store has no index that could return published
+   * events in order. This class therefore sorts the events in memory, and has to limit their
+   * number.
    */
   private static final int MAX_EVENTS = 200_000;
 

@@ -71,7 +71,10 @@ final class DocumentSession implements StoreSession {
     outbox.requireDurable();
     outbox.rehearse();
     Set<String> abandoned = Set.copyOf(store.abandoned);
-    // store.abandoned lists the leases that this relay could not end, so that its next session removes them. Put the new lease on that list until begin() has returned. If the database's reply is lost, begin() throws although it has stored the lease, and no session would end that lease otherwise.
+    // store.abandoned lists the leases that this relay could not end, so that its next session
+    // removes them. Put the new lease on that list until begin() has returned. If the database's
+    // reply is lost, begin() throws although it has stored the lease, and no session would end that
+    // lease otherwise.
     store.abandoned.add(lease.id);
     lease.begin(store.instance, abandoned);
     store.abandoned.removeAll(abandoned);
@@ -216,7 +219,10 @@ final class DocumentSession implements StoreSession {
       Map<ParkedEntry, Item> loaded =
           ParkedEntry.load(
               outbox, entry -> buckets.contains(entry.bucket()) || entry.hasWrongBucket());
-      // An event is parked if its writer has stored it with a bucket other than its aggregate's. Two relays need to know about such an event. One owns the stored bucket. The other owns the aggregate's correct bucket (homeBucket), and has to hold back the aggregate's later events. Remove the event from the result if this relay owns neither bucket.
+      // An event is parked if its writer has stored it with a bucket other than its aggregate's.
+      // Two relays need to know about such an event. One owns the stored bucket. The other owns the
+      // aggregate's correct bucket (homeBucket), and has to hold back the aggregate's later events.
+      // Remove the event from the result if this relay owns neither bucket.
       loaded
           .entrySet()
           .removeIf(
@@ -241,7 +247,10 @@ final class DocumentSession implements StoreSession {
 
   /**
    * Checks periodically whether a parked event has been published or deleted. A relay that formerly
-   * owned the event's bucket can publish the event, and an operator can delete it. Neither action changes the event's {@link ParkedEntry}, so the check has to read the event itself. Each check reads only one parked event, and the next check reads the next one. The cost therefore does not depend on the number of parked events.
+   * owned the event's bucket can publish the event, and an operator can delete it. Neither action
+   * changes the event's {@link ParkedEntry}, so the check has to read the event itself. Each check
+   * reads only one parked event, and the next check reads the next one. The cost therefore does not
+   * depend on the number of parked events.
    */
   private boolean isOneGone() {
     if (parkedItems.isEmpty() || System.nanoTime() - nextRecheckNanos < 0) {

@@ -15,7 +15,9 @@ import org.outboxconnect.relay.store.StoreSettings;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * Gives the polling relay access to one outbox in a document store. Each time the relay connects, it opens a {@link DocumentSession}. The session owns the relay's buckets through a {@link Lease}, which expires unless the relay renews it.
+ * Gives the polling relay access to one outbox in a document store. Each time the relay connects,
+ * it opens a {@link DocumentSession}. The session owns the relay's buckets through a {@link Lease},
+ * which expires unless the relay renews it.
  */
 final class DocumentStore implements OutboxStore {
 

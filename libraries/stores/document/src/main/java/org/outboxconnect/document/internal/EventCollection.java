@@ -13,7 +13,16 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
  * The operations on one outbox that each document store implements in its own way. On failure, they
  * throw the exceptions of the database vendor's SDK. Implementations are thread-safe.
  *
- * <p>The comments below use these terms: <ul> <li>An <i>item</i> is an event as the store holds it; see {@link Item}. <li>A <i>pending</i> event is an unpublished event. <li>A <i>held</i> event has to wait, for example behind a parked event. It has been moved out of the range that normal polls read. <li>To <i>replay</i> a published event is to make it pending again at an operator's request, so that the relay sends it once more. </ul>
+ * <p>The comments below use these terms:
+ *
+ * <ul>
+ *   <li>An <i>item</i> is an event as the store holds it; see {@link Item}.
+ *   <li>A <i>pending</i> event is an unpublished event.
+ *   <li>A <i>held</i> event has to wait, for example behind a parked event. It has been moved out
+ *       of the range that normal polls read.
+ *   <li>To <i>replay</i> a published event is to make it pending again at an operator's request, so
+ *       that the relay sends it once more.
+ * </ul>
  */
 public interface EventCollection extends Definition {
 
@@ -34,9 +43,12 @@ public interface EventCollection extends Definition {
   }
 
   /**
-   * Like {@link #pending}, but only for the aggregates with the oldest events. The relay calls this method after it has cut a pass short for exceeding {@link #maxPass}.
- *
- * <p>Each aggregate numbers its own events. In MongoDB, for example, a pass reads the events in the order of these sequence numbers, and not by age. A pass that is cut short has therefore not reached the events with high numbers, however old those events are.
+   * Like {@link #pending}, but only for the aggregates with the oldest events. The relay calls this
+   * method after it has cut a pass short for exceeding {@link #maxPass}.
+   *
+   * <p>Each aggregate numbers its own events. In MongoDB, for example, a pass reads the events in
+   * the order of these sequence numbers, and not by age. A pass that is cut short has therefore not
+   * reached the events with high numbers, however old those events are.
    */
   default Cursor pendingOfOldest(Set<Integer> buckets, boolean includesHeld) {
     return () -> null;
@@ -62,8 +74,8 @@ public interface EventCollection extends Definition {
   default void requireDurable() {}
 
   /**
-   * Marks those of the items that are still unpublished as held, so that normal polls do not read them. An
-   * implementation may leave any of the items unchanged.
+   * Marks those of the items that are still unpublished as held, so that normal polls do not read
+   * them. An implementation may leave any of the items unchanged.
    *
    * @param stateVersion the expected version of the {@link SharedState}. If {@link #hidesHeld} is
    *     true and the state has another version, nothing is changed
@@ -76,7 +88,10 @@ public interface EventCollection extends Definition {
   }
 
   /**
-   * Whether held events are invisible to relays that run an earlier release of Outbox Connect. Such a relay would send the later events of a held event's aggregate first. So if this method returns true, a {@link Fence} must keep those relays away from the buckets that have held events.
+   * Whether held events are invisible to relays that run an earlier release of Outbox Connect. Such
+   * a relay would send the later events of a held event's aggregate first. So if this method
+   * returns true, a {@link Fence} must keep those relays away from the buckets that have held
+   * events.
    */
   default boolean hidesHeld() {
     return false;
@@ -109,8 +124,12 @@ public interface EventCollection extends Definition {
   void mark(List<Item> items, Instant now, Instant expiresAt, boolean isDiscarded);
 
   /**
-   * Replays published events: makes them pending again, in the order of the list, and cancels their expiry. Returns the number of changed events.
- * @param replayHeaders the headers that identify this replay, which are stored with each changed event. An event that already has these headers is skipped, because the same replay has already included it
+   * Replays published events: makes them pending again, in the order of the list, and cancels their
+   * expiry. Returns the number of changed events.
+   *
+   * @param replayHeaders the headers that identify this replay, which are stored with each changed
+   *     event. An event that already has these headers is skipped, because the same replay has
+   *     already included it
    */
   int replay(List<Item> items, String replayHeaders);
 
@@ -118,7 +137,9 @@ public interface EventCollection extends Definition {
   int delete(List<Item> items);
 
   /**
-   * Returns the encoded {@link SharedState}, read consistently; empty if the outbox is not installed. The outbox's relays and operators share that state. It says, for example, which relay owns which buckets.
+   * Returns the encoded {@link SharedState}, read consistently; empty if the outbox is not
+   * installed. The outbox's relays and operators share that state. It says, for example, which
+   * relay owns which buckets.
    */
   Optional<Versioned> state();
 

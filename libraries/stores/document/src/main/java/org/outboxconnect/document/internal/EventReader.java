@@ -27,9 +27,15 @@ import org.outboxconnect.relay.store.StoreSettings;
  * <p>If the cursor lists events without their payloads and headers, the reader fetches that content
  * for each batch. The fetch also drops the events that have been published meanwhile.
  *
- * <p>An event that has to wait, for example behind a parked event, can be marked as <i>held</i> in the store. Normal passes skip held events, so that these events do not slow them down. The relay calls {@link StoreSession#rescan} to have all unpublished events considered again. The passes then list the held events too, until one pass over all aggregates is complete.
+ * <p>An event that has to wait, for example behind a parked event, can be marked as <i>held</i> in
+ * the store. Normal passes skip held events, so that these events do not slow them down. The relay
+ * calls {@link StoreSession#rescan} to have all unpublished events considered again. The passes
+ * then list the held events too, until one pass over all aggregates is complete.
  *
- * <p>A cursor reads from a snapshot that stays valid for a limited time. The reader ends a pass that exceeds this time. The ended pass has not reached the events with high sequence numbers, however old those events are. The next pass therefore lists only the aggregates with the oldest events.
+ * <p>A cursor reads from a snapshot that stays valid for a limited time. The reader ends a pass
+ * that exceeds this time. The ended pass has not reached the events with high sequence numbers,
+ * however old those events are. The next pass therefore lists only the aggregates with the oldest
+ * events.
  */
 final class EventReader implements AutoCloseable {
 
@@ -56,7 +62,9 @@ final class EventReader implements AutoCloseable {
   private final Map<Event, Item> heldBack = new HashMap<>();
 
   /**
-   * The events that the relay was tracking when the pass began. Such an event can be published during the pass, while the pass's snapshot still lists it as unpublished. The reader therefore fetches the event again before returning it, and drops it if it has been published.
+   * The events that the relay was tracking when the pass began. Such an event can be published
+   * during the pass, while the pass's snapshot still lists it as unpublished. The reader therefore
+   * fetches the event again before returning it, and drops it if it has been published.
    */
   private Set<Event> knownAtStart = Set.of();
 
@@ -112,7 +120,9 @@ final class EventReader implements AutoCloseable {
     List<Item> batch = take(query.limit(), known);
     expectsEvents |= !batch.isEmpty();
     heldBack.values().forEach(this::remember);
-    // The third argument (isLast) tells the relay that there are no further new events. That is known only if a pass over all aggregates began and ended within this read. A pass that began in an earlier read has not seen the events that were committed after its start.
+    // The third argument (isLast) tells the relay that there are no further new events. That is
+    // known only if a pass over all aggregates began and ended within this read. A pass that began
+    // in an earlier read has not seen the events that were committed after its start.
     return new StoreSession.Batch(
         retries,
         content(batch),
@@ -121,7 +131,10 @@ final class EventReader implements AutoCloseable {
   }
 
   /**
-   * Whether to begin a new pass. The result is always true unless the store charges for each read. With such a store, a pass begins only if the store's change feed has reported a write, if the reader expects events, or if the last pass began long enough ago. An idle relay thus skips most polls.
+   * Whether to begin a new pass. The result is always true unless the store charges for each read.
+   * With such a store, a pass begins only if the store's change feed has reported a write, if the
+   * reader expects events, or if the last pass began long enough ago. An idle relay thus skips most
+   * polls.
    */
   private boolean isDue() {
     return feed.takeNews()

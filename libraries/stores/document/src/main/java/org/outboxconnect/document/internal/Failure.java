@@ -83,7 +83,9 @@ public enum Failure {
   }
 
   /**
-   * Creates the exception for a collection that belongs to the application and not to Outbox Connect. The code that installs or removes an outbox throws this exception, so that it neither takes that collection over nor drops it.
+   * Creates the exception for a collection that belongs to the application and not to Outbox
+   * Connect. The code that installs or removes an outbox throws this exception, so that it neither
+   * takes that collection over nor drops it.
    */
   public static Known foreign(String name) {
     return new Known(

@@ -8,11 +8,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Keeps relays that run an earlier release of Outbox Connect away from buckets that have held events.
+ * Keeps relays that run an earlier release of Outbox Connect away from buckets that have held
+ * events.
  *
- * <p>A <i>held</i> event has to wait, for example behind a parked event, and has therefore been moved out of the range that normal polls read. In some stores, a relay of an earlier release cannot see such an event, so it would send the later events of the same aggregate first.
+ * <p>A <i>held</i> event has to wait, for example behind a parked event, and has therefore been
+ * moved out of the range that normal polls read. In some stores, a relay of an earlier release
+ * cannot see such an event, so it would send the later events of the same aggregate first.
  *
- * <p>The relays of an outbox divide the buckets through the {@link SharedState}. That state lists the relays as its <i>members</i>, each with its buckets. The <i>fence</i> is an additional member that stands for no real relay. To a relay of an earlier release, the fence looks like another relay that never expires and that owns the buckets with held events.
+ * <p>The relays of an outbox divide the buckets through the {@link SharedState}. That state lists
+ * the relays as its <i>members</i>, each with its buckets. The <i>fence</i> is an additional member
+ * that stands for no real relay. To a relay of an earlier release, the fence looks like another
+ * relay that never expires and that owns the buckets with held events.
  */
 final class Fence {
 
@@ -20,9 +26,12 @@ final class Fence {
   static final String MEMBER = "held-events";
 
   /**
-   * The fence's timeout, which is ten years. The relays remove a member that does not renew its {@link Lease} within its timeout. The fence never renews, so it needs a very long timeout.
- *
- * <p>Despite this timeout, the outbox's status does not list the fence as a running relay. The status goes by the stored time of a member's last renewal. For the fence, that time is the epoch (1970), which is more than ten years ago.
+   * The fence's timeout, which is ten years. The relays remove a member that does not renew its
+   * {@link Lease} within its timeout. The fence never renews, so it needs a very long timeout.
+   *
+   * <p>Despite this timeout, the outbox's status does not list the fence as a running relay. The
+   * status goes by the stored time of a member's last renewal. For the fence, that time is the
+   * epoch (1970), which is more than ten years ago.
    */
   private static final long TIMEOUT_MILLIS = TimeUnit.DAYS.toMillis(3_650);
 
@@ -39,7 +48,8 @@ final class Fence {
 
   /**
    * Marks the events as held. If the store hides held events from earlier releases, this method
-   * first adds the events' buckets to the fence. It then marks the events only if the shared state has not changed in the meantime. An unchanged state proves that the fence still exists.
+   * first adds the events' buckets to the fence. It then marks the events only if the shared state
+   * has not changed in the meantime. An unchanged state proves that the fence still exists.
    */
   void hold(List<Item> items) {
     if (!outbox.hidesHeld()) {

@@ -11,7 +11,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Regularly checks for two problems that would leave a relay idle while events wait. Not thread-safe. <ul> <li>New events cannot become durable, for example because writes do not reach a majority of a MongoDB replica set. The relay reads only durable events, so the outbox looks empty. The inspection throws if it finds this problem. <li>An event lacks a field of the index that polls use, so no poll finds the event. The inspection parks such an event. </ul>
+ * Regularly checks for two problems that would leave a relay idle while events wait. Not
+ * thread-safe.
+ *
+ * <ul>
+ *   <li>New events cannot become durable, for example because writes do not reach a majority of a
+ *       MongoDB replica set. The relay reads only durable events, so the outbox looks empty. The
+ *       inspection throws if it finds this problem.
+ *   <li>An event lacks a field of the index that polls use, so no poll finds the event. The
+ *       inspection parks such an event.
+ * </ul>
  */
 final class Inspection {
   private static final Logger LOG = LoggerFactory.getLogger(Inspection.class);

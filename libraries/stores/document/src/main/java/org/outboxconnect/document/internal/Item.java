@@ -16,12 +16,14 @@ import org.outboxconnect.relay.store.StoreSession;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 
 /**
- * An event as a document store holds it. To <i>replay</i> an event means to publish it again at an operator's request.
+ * An event as a document store holds it. To <i>replay</i> an event means to publish it again at an
+ * operator's request.
  *
  * @param key the key by which its collection finds it
  * @param bucket the event's bucket while the event waits for the relay, and {@link #NOT_PENDING} at
  *     any other time
- * @param isHeld whether a relay has marked the event as held, so that normal polls skip it. A held event has to wait, for example behind a parked event
+ * @param isHeld whether a relay has marked the event as held, so that normal polls skip it. A held
+ *     event has to wait, for example behind a parked event
  * @param size the estimated length of the event's payload and headers
  * @param invalidField the name of an invalid field; null if all fields that were read are valid
  */
@@ -43,7 +45,10 @@ public record Item(
   private static final long UNKNOWN_SIZE = 100_000;
 
   /**
-   * The upper limit for the size that the writer has stored in the event's field {@code size}. A higher stored value is reduced to this limit, because the stored value may be wrong. The relay parks events that are too large, and must not park an event merely because its writer has overstated the size.
+   * The upper limit for the size that the writer has stored in the event's field {@code size}. A
+   * higher stored value is reduced to this limit, because the stored value may be wrong. The relay
+   * parks events that are too large, and must not park an event merely because its writer has
+   * overstated the size.
    */
   private static final long MAX_CLAIMED_SIZE = 1024 * 1024;
 
@@ -160,7 +165,8 @@ public record Item(
   }
 
   /**
-   * Returns the name of an indexed field that this unpublished event lacks; null if there is none. An index may omit an event that lacks such a field, and the relay may then never see the event.
+   * Returns the name of an indexed field that this unpublished event lacks; null if there is none.
+   * An index may omit an event that lacks such a field, and the relay may then never see the event.
    */
   @Nullable String missingField() {
     if (publishedAt != null) {
@@ -174,7 +180,8 @@ public record Item(
   }
 
   /**
-   * Whether Kafka has acknowledged the event. Being marked as published does not prove that, because an event that an operator has discarded is marked as published too.
+   * Whether Kafka has acknowledged the event. Being marked as published does not prove that,
+   * because an event that an operator has discarded is marked as published too.
    */
   public boolean isDelivered() {
     return !isPending() && publishedAt != null && !ReplayHeaders.DISCARDED.equals(replay);

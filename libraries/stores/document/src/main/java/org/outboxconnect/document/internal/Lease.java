@@ -17,7 +17,9 @@ import org.outboxconnect.relay.store.StoreSession;
 
 /**
  * A relay's claim to its buckets, which expires unless the relay renews it. Each {@link
- * DocumentSession} of a relay has one lease. The {@link SharedState} lists the sessions of all relays, with the buckets that each session owns. An entry in that list is called a <i>member</i>, and is the stored form of a lease. Thread-safe.
+ * DocumentSession} of a relay has one lease. The {@link SharedState} lists the sessions of all
+ * relays, with the buckets that each session owns. An entry in that list is called a <i>member</i>,
+ * and is the stored form of a lease. Thread-safe.
  *
  * <p>Expiry does not compare the clocks of different machines. Instead, each member counts its
  * renewals. If another member sees the same count for a whole timeout, it removes the member that
@@ -165,9 +167,15 @@ final class Lease {
   }
 
   /**
-   * Returns the destinations of the other live members, each with the name of its relay instance. A destination is a digest of the topics and the Kafka cluster to which a relay sends events. Each relay stores its destination in its member. A relay compares its own destination with the result of this method, and fails if they conflict.
+   * Returns the destinations of the other live members, each with the name of its relay instance. A
+   * destination is a digest of the topics and the Kafka cluster to which a relay sends events. Each
+   * relay stores its destination in its member. A relay compares its own destination with the
+   * result of this method, and fails if they conflict.
    *
-   * <p>This is the only method of the lease that uses the other members' clocks to decide whether those members are alive. Counting their renewals would not work here, because a relay that fails on a conflict does not run long enough to observe a renewal. The ownership of buckets does not depend on this method.
+   * <p>This is the only method of the lease that uses the other members' clocks to decide whether
+   * those members are alive. Counting their renewals would not work here, because a relay that
+   * fails on a conflict does not run long enough to observe a renewal. The ownership of buckets
+   * does not depend on this method.
    */
   Map<Integer, String> destinations() {
     Map<Integer, String> peers = new HashMap<>();
@@ -193,7 +201,9 @@ final class Lease {
   }
 
   /**
-   * Returns the buckets that the {@link Fence} owned at the last renewal. The fence is a member that stands for no real relay. It owns the buckets that have held events, so that relays of earlier releases, which may not see held events, cannot take those buckets.
+   * Returns the buckets that the {@link Fence} owned at the last renewal. The fence is a member
+   * that stands for no real relay. It owns the buckets that have held events, so that relays of
+   * earlier releases, which may not see held events, cannot take those buckets.
    */
   Set<Integer> fenced() {
     return fenced;

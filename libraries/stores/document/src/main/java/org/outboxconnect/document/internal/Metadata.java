@@ -7,7 +7,11 @@ import org.outboxconnect.relay.store.Parked;
 /**
  * Named values that are stored with an outbox, such as its version.
  *
- * <p>The values are kept in the collection that also holds the {@link SharedState} and one {@link ParkedEntry} for each parked event. Every version of Outbox Connect decodes all records of that collection, apart from the shared state, as parked entries. Each value is therefore stored as a {@code ParkedEntry} too. Its entry has the state {@code RELEASED} and no bucket. Every version ignores an entry with that combination, so no version mistakes a value for a parked event.
+ * <p>The values are kept in the collection that also holds the {@link SharedState} and one {@link
+ * ParkedEntry} for each parked event. Every version of Outbox Connect decodes all records of that
+ * collection, apart from the shared state, as parked entries. Each value is therefore stored as a
+ * {@code ParkedEntry} too. Its entry has the state {@code RELEASED} and no bucket. Every version
+ * ignores an entry with that combination, so no version mistakes a value for a parked event.
  */
 public enum Metadata {
   /**
@@ -18,7 +22,8 @@ public enum Metadata {
   /** How long the application wants published events to be kept. See {@link Retention}. */
   RETENTION,
   /**
-   * The history of the outbox's replays. A replay sends published events again. See {@link org.outboxconnect.storeadmin.RecordedReplays}.
+   * The history of the outbox's replays. A replay sends published events again. See {@link
+   * org.outboxconnect.storeadmin.RecordedReplays}.
    */
   REPLAYS;
 
@@ -53,8 +58,8 @@ public enum Metadata {
   }
 
   /**
-   * Creates the outbox's missing collections and indexes, and then records the version. The version is written last, so that a
-   * second call completes an interrupted installation.
+   * Creates the outbox's missing collections and indexes, and then records the version. The version
+   * is written last, so that a second call completes an interrupted installation.
    */
   public static void install(EventCollection outbox) {
     outbox.requireOurs();

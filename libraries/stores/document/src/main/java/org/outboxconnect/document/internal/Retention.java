@@ -7,8 +7,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Determines how long published events are kept. The application can store a retention period in the outbox's metadata, and the relay's URL can specify a period too. The longer of the two applies.
- * Thread-safe.
+ * Determines how long published events are kept. The application can store a retention period in
+ * the outbox's metadata, and the relay's URL can specify a period too. The longer of the two
+ * applies. Thread-safe.
  */
 public final class Retention {
   private static final Duration DEFAULT = Duration.ofDays(7);

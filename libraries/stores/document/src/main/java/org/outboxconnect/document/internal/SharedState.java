@@ -18,9 +18,14 @@ import org.outboxconnect.contract.internal.Line;
 
 /**
  * The state that the relays and operators of an outbox share, such as which relay owns which
- * buckets. The database keeps the state in one record. An instance of this class is an in-memory copy of that record, for use by one thread.
+ * buckets. The database keeps the state in one record. An instance of this class is an in-memory
+ * copy of that record, for use by one thread.
  *
- * <p>The state changes only by compare-and-swap: an update is stored only if the state still has the version that the update has read. Each parked event has a separate record, called an <i>entry</i> ({@link ParkedEntry}). Entries are written in the same transaction as the swap of the state. An update is therefore stored only if neither the state nor an entry has changed since the update read them.
+ * <p>The state changes only by compare-and-swap: an update is stored only if the state still has
+ * the version that the update has read. Each parked event has a separate record, called an
+ * <i>entry</i> ({@link ParkedEntry}). Entries are written in the same transaction as the swap of
+ * the state. An update is therefore stored only if neither the state nor an entry has changed since
+ * the update read them.
  */
 final class SharedState {
 
@@ -46,7 +51,10 @@ final class SharedState {
     long renewals;
 
     /**
-     * When the relay last renewed its {@link Lease}, by the relay's clock. This time decides whether the relay counts as alive, which matters in two places. The outbox's status reports the live relays, and each relay compares its {@link #destination} only with those of live relays. The time never decides who owns a bucket.
+     * When the relay last renewed its {@link Lease}, by the relay's clock. This time decides
+     * whether the relay counts as alive, which matters in two places. The outbox's status reports
+     * the live relays, and each relay compares its {@link #destination} only with those of live
+     * relays. The time never decides who owns a bucket.
      */
     Instant renewedAt = Instant.EPOCH;
 
@@ -54,8 +62,10 @@ final class SharedState {
     String feedProblem = "";
 
     /**
-     * A digest of the Kafka cluster and the topics to which the relay sends events. Relays compare their digests to detect two services that share an outbox by mistake. The digest is 0 if the relay has not stored one. It is also 0 after a relay of an earlier release has
-     * rewritten the state, because such a relay does not know this field.
+     * A digest of the Kafka cluster and the topics to which the relay sends events. Relays compare
+     * their digests to detect two services that share an outbox by mistake. The digest is 0 if the
+     * relay has not stored one. It is also 0 after a relay of an earlier release has rewritten the
+     * state, because such a relay does not know this field.
      */
     int destination;
 

@@ -47,7 +47,8 @@ public final class StoredForm {
   public static final String PENDING = "pending";
 
   /**
-   * The field that marks an unpublished event as held. A relay sets this field to true when the event has to wait, for example behind a parked event. Normal polls then skip the event.
+   * The field that marks an unpublished event as held. A relay sets this field to true when the
+   * event has to wait, for example behind a parked event. Normal polls then skip the event.
    */
   public static final String HELD = "relay_held";
 

@@ -39,9 +39,13 @@ public final class Attributes {
   public static final String CONFLICT = "TransactionConflict";
 
   /**
-   * The number that is added to an event's attribute {@code pending} to mark the event as held. A <i>held</i> event has to wait, for example behind a parked event.
- *
- * <p>The attribute {@code pending} normally contains the event's bucket, and selects the event's partition in the index of unpublished events. Adding this number therefore moves the event to another partition, which normal polls do not read. Every release of Outbox Connect takes the bucket from the low 64 bits of {@code pending}, and adding 2^64 leaves those bits unchanged.
+   * The number that is added to an event's attribute {@code pending} to mark the event as held. A
+   * <i>held</i> event has to wait, for example behind a parked event.
+   *
+   * <p>The attribute {@code pending} normally contains the event's bucket, and selects the event's
+   * partition in the index of unpublished events. Adding this number therefore moves the event to
+   * another partition, which normal polls do not read. Every release of Outbox Connect takes the
+   * bucket from the low 64 bits of {@code pending}, and adding 2^64 leaves those bits unchanged.
    */
   private static final BigDecimal HELD = BigDecimal.valueOf(2).pow(64);
 
@@ -92,7 +96,10 @@ public final class Attributes {
     return item.key().split(" ", 2)[1];
   }
 
-  /** Whether an action has caused its transaction to be cancelled. DynamoDB returns one reason for each action of a cancelled transaction, even for the actions that did not fail. */
+  /**
+   * Whether an action has caused its transaction to be cancelled. DynamoDB returns one reason for
+   * each action of a cancelled transaction, even for the actions that did not fail.
+   */
   public static boolean hasFailed(CancellationReason reason) {
     return reason.code() != null && !reason.code().equals("None");
   }

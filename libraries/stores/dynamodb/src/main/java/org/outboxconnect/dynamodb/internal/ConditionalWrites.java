@@ -9,9 +9,9 @@ import software.amazon.awssdk.services.dynamodb.model.ConditionalCheckFailedExce
 import software.amazon.awssdk.services.dynamodb.model.TransactionConflictException;
 
 /**
- * Retries the writes to one table while DynamoDB throttles that table. These writes include those that mark
- * events as published. The relay waits for them, so it sends events no faster than the table's
- * capacity allows. Thread-safe.
+ * Retries the writes to one table while DynamoDB throttles that table. These writes include those
+ * that mark events as published. The relay waits for them, so it sends events no faster than the
+ * table's capacity allows. Thread-safe.
  */
 final class ConditionalWrites {
   private static final int MAX_CONFLICTS = 5;
@@ -35,7 +35,10 @@ final class ConditionalWrites {
       } catch (ConditionalCheckFailedException e) {
         return false;
       } catch (TransactionConflictException e) {
-        // Retry a few times, because the conflict can be harmless. Each event of an aggregate is stored under its own sequence number. Suppose that two writers both try to use the same number. One transaction stores its event. The other transaction fails, but it briefly locks the stored event, and so can conflict with this write.
+        // Retry a few times, because the conflict can be harmless. Each event of an aggregate is
+        // stored under its own sequence number. Suppose that two writers both try to use the same
+        // number. One transaction stores its event. The other transaction fails, but it briefly
+        // locks the stored event, and so can conflict with this write.
         if (++conflicts == MAX_CONFLICTS) {
           throw e;
         }
@@ -49,7 +52,9 @@ final class ConditionalWrites {
       } catch (ApiCallTimeoutException e) {
         if (lastSuccessNanos - start < 0
             || System.nanoTime() - lastSuccessNanos > MAX_STANDSTILL_NANOS) {
-          // While other writes succeed, a timeout only means that the SDK's own retries took too long, so the loop tries again. Here, however, no other write has succeeded since this write began, or none has succeeded in the last minute. So give up.
+          // While other writes succeed, a timeout only means that the SDK's own retries took too
+          // long, so the loop tries again. Here, however, no other write has succeeded since this
+          // write began, or none has succeeded in the last minute. So give up.
           throw e;
         }
       }

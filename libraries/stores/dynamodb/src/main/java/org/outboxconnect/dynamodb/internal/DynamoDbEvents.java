@@ -169,7 +169,9 @@ final class DynamoDbEvents extends DynamoDbState {
   }
 
   /**
-   * Marks events as published. The events of one aggregate are marked one after the other, in order. If the method fails partway, an aggregate's unmarked events therefore all come after its marked events.
+   * Marks events as published. The events of one aggregate are marked one after the other, in
+   * order. If the method fails partway, an aggregate's unmarked events therefore all come after its
+   * marked events.
    */
   @Override
   public void mark(List<Item> items, Instant now, Instant expiresAt, boolean isDiscarded) {
@@ -223,7 +225,9 @@ final class DynamoDbEvents extends DynamoDbState {
   }
 
   /**
-   * Updates an item if it still holds the same event, and returns whether it did. DynamoDB creates an item if an update finds none, so without that condition the update would recreate an expired item. It could also change another event that has the same key.
+   * Updates an item if it still holds the same event, and returns whether it did. DynamoDB creates
+   * an item if an update finds none, so without that condition the update would recreate an expired
+   * item. It could also change another event that has the same key.
    */
   private boolean update(Item item, String change, String also, Map<String, AttributeValue> given) {
     boolean hasId = !StoredForm.ID.equals(item.invalidField());

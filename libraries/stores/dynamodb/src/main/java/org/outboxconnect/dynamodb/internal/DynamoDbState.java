@@ -53,7 +53,8 @@ abstract class DynamoDbState extends Tables implements EventCollection {
 
   /**
    * Reads the shared state. If the table has no item for the state, this method returns the initial
-   * state, and the first {@link #swap} creates the item. You can therefore create an empty state table with a tool of your own, and do not have to add the item.
+   * state, and the first {@link #swap} creates the item. You can therefore create an empty state
+   * table with a tool of your own, and do not have to add the item.
    */
   @Override
   public Optional<Versioned> state() {

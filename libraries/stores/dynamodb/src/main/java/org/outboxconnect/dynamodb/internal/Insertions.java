@@ -11,7 +11,9 @@ import org.outboxconnect.document.internal.Item;
  * Tracks the new events that the table's DynamoDB stream has reported, and that this relay has not
  * marked as published. Thread-safe.
  *
- * <p>Polls read only the {@link PendingIndex}. An invalid item that lacks the attribute {@code pending} or {@code created_at} appears in the stream, but not in that index, so no poll finds it. An event that this class has tracked for a long time may be such an item.
+ * <p>Polls read only the {@link PendingIndex}. An invalid item that lacks the attribute {@code
+ * pending} or {@code created_at} appears in the stream, but not in that index, so no poll finds it.
+ * An event that this class has tracked for a long time may be such an item.
  */
 final class Insertions {
   private static final int MAX_KEYS = 10_000;
@@ -36,7 +38,9 @@ final class Insertions {
   }
 
   /**
-   * Removes the keys of all overdue events, and returns those of the removed keys that belong to the given buckets. An event is overdue if it has been tracked for so long that the normal lag of the {@link PendingIndex} behind the table cannot explain the wait.
+   * Removes the keys of all overdue events, and returns those of the removed keys that belong to
+   * the given buckets. An event is overdue if it has been tracked for so long that the normal lag
+   * of the {@link PendingIndex} behind the table cannot explain the wait.
    */
   List<String> takeOverdue(Set<Integer> buckets) {
     long now = System.nanoTime();

@@ -30,7 +30,11 @@ import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledExcepti
  *
  * <p>The index lags behind the table, by a different time for each item. It can thus show an event
  * before it shows the previous event of the same aggregate. To keep the order, this class reads
- * each aggregate's events from the table itself, with consistent reads. It starts at the newest event that the index shows, and reads backwards to the last event that Kafka has acknowledged. The events of an aggregate are numbered in sequence. Suppose that Kafka has acknowledged event 3, and that the index shows only event 5. This class then reads the events 5, 4 and 3 from the table, and lists 4 and 5.
+ * each aggregate's events from the table itself, with consistent reads. It starts at the newest
+ * event that the index shows, and reads backwards to the last event that Kafka has acknowledged.
+ * The events of an aggregate are numbered in sequence. Suppose that Kafka has acknowledged event 3,
+ * and that the index shows only event 5. This class then reads the events 5, 4 and 3 from the
+ * table, and lists 4 and 5.
  */
 final class Pass implements Cursor {
 
@@ -82,7 +86,10 @@ final class Pass implements Cursor {
               next,
               next < range.getMin() ? MAX_QUERIED / 10 : next - range.getMin() + 2);
       if (page.isEmpty() || page.get(0).event().position() != next) {
-        // The query did not return the event with the sequence number "next". That event may still exist, because a query can see some of the items of a writer's transaction and miss the others. A transactional read sees all of them or none, so read the event again in a transaction.
+        // The query did not return the event with the sequence number "next". That event may still
+        // exist, because a query can see some of the items of a writer's transaction and miss the
+        // others. A transactional read sees all of them or none, so read the event again in a
+        // transaction.
         Optional<Item> missed = transactionalRead(aggregate, next);
         if (missed.isEmpty()) {
           next = page.isEmpty() ? floor : page.get(0).event().position();
@@ -100,7 +107,8 @@ final class Pass implements Cursor {
         next = item.isDelivered() && next <= range.getMin() ? floor : next - 1;
       }
     }
-    // Also return the indexed events whose sequence number is invalid (below 1), so that the relay parks them.
+    // Also return the indexed events whose sequence number is invalid (below 1), so that the relay
+    // parks them.
     return Stream.concat(
             nominated.stream().filter(item -> item.event().position() < 1), pending.stream())
         .toList();

@@ -26,9 +26,16 @@ import software.amazon.awssdk.services.dynamodb.paginators.QueryIterable;
 
 /**
  * Reads the DynamoDB index of unpublished events, which is partitioned by bucket. The index is
- * sparse, which means that published events are not in it. <p>The relay can mark an event as <i>held</i> if the event has to wait, for example behind a parked event. The mark moves the event to a separate partition of the index, so that normal polls can skip it.
+ * sparse, which means that published events are not in it.
  *
- * <p>While no event is held, this class scans the index, because one scan costs less than a query for each bucket. While events are held, a scan would read the held events too, so this class uses queries instead. It normally queries only the buckets for which the table's DynamoDB stream has reported new events. Every few seconds, it queries all buckets.
+ * <p>The relay can mark an event as <i>held</i> if the event has to wait, for example behind a
+ * parked event. The mark moves the event to a separate partition of the index, so that normal polls
+ * can skip it.
+ *
+ * <p>While no event is held, this class scans the index, because one scan costs less than a query
+ * for each bucket. While events are held, a scan would read the held events too, so this class uses
+ * queries instead. It normally queries only the buckets for which the table's DynamoDB stream has
+ * reported new events. Every few seconds, it queries all buckets.
  */
 final class PendingIndex {
 
@@ -82,7 +89,11 @@ final class PendingIndex {
   }
 
   /**
-   * Lists the indexed events, by a scan or by a query for each bucket. <p>An event that has just been marked as held can be missing from the index while it moves to the partition for held events. A scan that runs within {@link #LAG_NANOS} of the marking may therefore overlook the event. After such a scan, a later call scans the index again.
+   * Lists the indexed events, by a scan or by a query for each bucket.
+   *
+   * <p>An event that has just been marked as held can be missing from the index while it moves to
+   * the partition for held events. A scan that runs within {@link #LAG_NANOS} of the marking may
+   * therefore overlook the event. After such a scan, a later call scans the index again.
    */
   Cursor read(Set<Integer> buckets, boolean includesHeld) {
     long now = nanoTime.getAsLong();
@@ -147,11 +158,12 @@ final class PendingIndex {
   }
 
   /**
-   * Finds the oldest matching event. It ignores replayed events, which are events that an operator has asked to publish again.
- *
- * <p>Each bucket has two partitions in the
-   * index, which the code calls <i>lanes</i>: one for its held events, and one for its other
-   * events. Each lane is sorted by age, so only the first match of each lane has to be compared.
+   * Finds the oldest matching event. It ignores replayed events, which are events that an operator
+   * has asked to publish again.
+   *
+   * <p>Each bucket has two partitions in the index, which the code calls <i>lanes</i>: one for its
+   * held events, and one for its other events. Each lane is sorted by age, so only the first match
+   * of each lane has to be compared.
    */
   Optional<Item> oldest(Predicate<Item> matches) {
     List<AttributeValue> lanes =

@@ -112,7 +112,10 @@ final class Shards {
   }
 
   /**
-   * Opens the shards that are new, and returns whether there were any. Reading starts at the end of each new shard, so the shard's earlier records are skipped. That loses no events, because the relay is signalled whenever a new shard is found. The relay then queries the index of unpublished events, and finds the skipped events there.
+   * Opens the shards that are new, and returns whether there were any. Reading starts at the end of
+   * each new shard, so the shard's earlier records are skipped. That loses no events, because the
+   * relay is signalled whenever a new shard is found. The relay then queries the index of
+   * unpublished events, and finds the skipped events there.
    */
   private boolean openNewShards() {
     List<Shard> shards = new ArrayList<>();

@@ -74,7 +74,10 @@ class Tables implements Definition {
   }
 
   /**
-   * Returns the definitions of an outbox's events table and state table. The relays update their shared state frequently, because each relay has to keep renewing its ownership of its buckets. If the state were stored in the events table, all those updates would appear in that table's DynamoDB stream. The state therefore has a table of its own.
+   * Returns the definitions of an outbox's events table and state table. The relays update their
+   * shared state frequently, because each relay has to keep renewing its ownership of its buckets.
+   * If the state were stored in the events table, all those updates would appear in that table's
+   * DynamoDB stream. The state therefore has a table of its own.
    */
   static List<CreateTableRequest> outbox(String name) {
     GlobalSecondaryIndex pending =
@@ -218,7 +221,10 @@ class Tables implements Definition {
           "Table [%s] has another key, or lacks its index".formatted(name),
           "choose another prefix in the URL, or compare it with outboxctl install --print-sql");
     }
-    // Check that the table belongs to Outbox Connect. The events table is recognized by its index, which was checked above. The state table and the inbox have no index, and a table of the application could easily have the same key schema as they do. These two tables are therefore recognized by a sample of their items.
+    // Check that the table belongs to Outbox Connect. The events table is recognized by its index,
+    // which was checked above. The state table and the inbox have no index, and a table of the
+    // application could easily have the same key schema as they do. These two tables are therefore
+    // recognized by a sample of their items.
     boolean isReadable =
         table.tableStatus() != TableStatus.CREATING && table.tableStatus() != TableStatus.DELETING;
     if (!wanted.hasGlobalSecondaryIndexes()

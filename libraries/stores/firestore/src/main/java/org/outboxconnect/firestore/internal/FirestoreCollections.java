@@ -13,9 +13,10 @@ import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.document.internal.StoredForm;
 
 /**
- * The collections of an outbox or inbox. A document called the <i>marker</i> shows that these collections are installed. This class does not create the indexes and the time-to-live (TTL) policy, because they
- * are managed through a separate API of Firestore. {@link #script} returns the commands that create
- * them.
+ * The collections of an outbox or inbox. A document called the <i>marker</i> shows that these
+ * collections are installed. This class does not create the indexes and the time-to-live (TTL)
+ * policy, because they are managed through a separate API of Firestore. {@link #script} returns the
+ * commands that create them.
  */
 public class FirestoreCollections implements Definition {
 
@@ -117,7 +118,8 @@ public class FirestoreCollections implements Definition {
   }
 
   /**
-   * Deletes all documents. The marker is deleted last. If the removal is interrupted, the collections therefore still count as installed, and the removal can be repeated.
+   * Deletes all documents. The marker is deleted last. If the removal is interrupted, the
+   * collections therefore still count as installed, and the removal can be repeated.
    */
   @Override
   public void drop() {

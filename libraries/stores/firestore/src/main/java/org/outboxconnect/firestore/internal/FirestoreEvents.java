@@ -39,7 +39,9 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 
 /**
- * An outbox in Firestore. One query can name only a limited number of buckets, so this class reads the buckets in groups. The cursor of {@link #pending} reads all events of a group as of one point in time, in the order of their sequence numbers.
+ * An outbox in Firestore. One query can name only a limited number of buckets, so this class reads
+ * the buckets in groups. The cursor of {@link #pending} reads all events of a group as of one point
+ * in time, in the order of their sequence numbers.
  *
  * <p>An event that has to wait can be <i>held</i>, which makes normal polls skip it. The field
  * {@code pending} holds an event's bucket, or its bucket plus 64 if the event is held. These two
@@ -105,9 +107,15 @@ final class FirestoreEvents extends FirestoreState {
   }
 
   /**
-   * Looks for malformed events that polls miss. A poll misses an event if the field {@code pending} does not hold the number of a lane, or if the event has no sequence number. This method uses the same index as {@link #watch}, because that index contains both kinds of malformed event.
- *
- * <p>The method runs two queries, which together skip only the held lanes, 64 to 127. One query reads the events whose {@code pending} is below that range, and the other reads those above it. A value that is not a number sorts before or after all numbers, so one of the queries finds it too. The first query includes the normal lanes, so the result can also contain well-formed events, which the caller filters out.
+   * Looks for malformed events that polls miss. A poll misses an event if the field {@code pending}
+   * does not hold the number of a lane, or if the event has no sequence number. This method uses
+   * the same index as {@link #watch}, because that index contains both kinds of malformed event.
+   *
+   * <p>The method runs two queries, which together skip only the held lanes, 64 to 127. One query
+   * reads the events whose {@code pending} is below that range, and the other reads those above it.
+   * A value that is not a number sorts before or after all numbers, so one of the queries finds it
+   * too. The first query includes the normal lanes, so the result can also contain well-formed
+   * events, which the caller filters out.
    */
   @Override
   public List<Item> suspects(Set<Integer> buckets) {

@@ -16,9 +16,12 @@ import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * Stores the state that the relays of an outbox share. The state consists of the relays' leases and of an entry for each parked event. The leases record which relay owns which buckets.
+ * Stores the state that the relays of an outbox share. The state consists of the relays' leases and
+ * of an entry for each parked event. The leases record which relay owns which buckets.
  *
- * <p>One collection holds the whole state. All leases are in the document {@code marker}, which also marks the outbox as installed. Each other document of that collection is the entry of a parked event.
+ * <p>One collection holds the whole state. All leases are in the document {@code marker}, which
+ * also marks the outbox as installed. Each other document of that collection is the entry of a
+ * parked event.
  */
 abstract class FirestoreState extends FirestoreCollections implements EventCollection {
 
@@ -94,7 +97,9 @@ abstract class FirestoreState extends FirestoreCollections implements EventColle
 
   /**
    * Commits the batch together with a change of the shared state, provided that the stored state
-   * still has the given {@code version}. If the state has another version, this method commits nothing and returns false. The method uses a precondition instead of a transaction, because a relay whose process hung during a transaction would keep the state's document locked.
+   * still has the given {@code version}. If the state has another version, this method commits
+   * nothing and returns false. The method uses a precondition instead of a transaction, because a
+   * relay whose process hung during a transaction would keep the state's document locked.
    */
   final boolean commitIfState(WriteBatch batch, long version, Map<String, Object> change) {
     DocumentSnapshot current = store.await(marker.get());

@@ -12,7 +12,12 @@ import org.outboxconnect.document.internal.StoredForm;
 
 /**
  * Reads a query page by page. If {@code isSnapshot} is true, all pages show the database as it was
- * when the first page was read. <p>Reading all pages at that fixed time keeps the events of an aggregate in order. Suppose that events A and B of one aggregate commit, in that order, between the reads of two pages. A sorts into the page that has already been read, and B into the next page. Without the fixed time, the relay would see only B, and would send it before A.
+ * when the first page was read.
+ *
+ * <p>Reading all pages at that fixed time keeps the events of an aggregate in order. Suppose that
+ * events A and B of one aggregate commit, in that order, between the reads of two pages. A sorts
+ * into the page that has already been read, and B into the next page. Without the fixed time, the
+ * relay would see only B, and would send it before A.
  */
 final class Pages implements Cursor {
   private final FirestoreStore store;

@@ -47,7 +47,9 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
  * Reads and updates the events of an outbox in MongoDB. Each event has a sequence number, which
  * orders it within its aggregate. A <i>pass</i> is one run through the cursor of {@link #pending}.
  * Each pass reads one majority-committed snapshot in the order of the sequence numbers. A
- * <i>held</i> event has to wait, for example behind a parked event. A relay sets the boolean field {@code relay_held} of a held event, so that normal polls skip the event. To <i>replay</i> an event means to publish it again at an operator's request.
+ * <i>held</i> event has to wait, for example behind a parked event. A relay sets the boolean field
+ * {@code relay_held} of a held event, so that normal polls skip the event. To <i>replay</i> an
+ * event means to publish it again at an operator's request.
  */
 public final class MongoEvents extends MongoState {
 
@@ -56,7 +58,9 @@ public final class MongoEvents extends MongoState {
 
   /**
    * The minimum number of events for which {@link #mark} uses transactions, which are faster for a
-   * backlog. A smaller batch is marked as published without a transaction, because a transaction has a drawback. If the relay's process hangs while the transaction is open, MongoDB keeps the transaction's locks for a minute.
+   * backlog. A smaller batch is marked as published without a transaction, because a transaction
+   * has a drawback. If the relay's process hangs while the transaction is open, MongoDB keeps the
+   * transaction's locks for a minute.
    */
   private static final int BACKLOG = 500;
 
@@ -100,7 +104,9 @@ public final class MongoEvents extends MongoState {
         if (!includesHeld) {
           return inOrder(and(IS_NOT_HELD, inBuckets), POLL, WITH_SHORT_CONTENT);
         }
-        // Remove the field relay_held from published events. A relay of an earlier release leaves that field set when it publishes a held event. If an operator later replayed the event, normal polls would skip it because of that field.
+        // Remove the field relay_held from published events. A relay of an earlier release leaves
+        // that field set when it publishes a held event. If an operator later replayed the event,
+        // normal polls would skip it because of that field.
         events.updateMany(
             and(IS_HELD, eq(StoredForm.PENDING, null)),
             Updates.unset(StoredForm.HELD),
@@ -145,8 +151,9 @@ public final class MongoEvents extends MongoState {
   }
 
   /**
-   * Finds the events that match the filter, oldest first. It omits the events that are being replayed. The query has no index hint, so that it also works
-   * before {@code outboxctl install} has added the index {@link #AGE}.
+   * Finds the events that match the filter, oldest first. It omits the events that are being
+   * replayed. The query has no index hint, so that it also works before {@code outboxctl install}
+   * has added the index {@link #AGE}.
    */
   private FindIterable<BsonDocument> byAge(Bson filter) {
     return events
@@ -247,7 +254,9 @@ public final class MongoEvents extends MongoState {
       events.updateMany(withKeys(items.stream().map(Item::key)), update);
       return;
     }
-    // Marking events as published takes MongoDB longer than all of the relay's other work. Parallel transactions speed the marking up in two ways. A transaction writes one oplog entry instead of one for each event, and two transactions can use two of the server's cores.
+    // Marking events as published takes MongoDB longer than all of the relay's other work. Parallel
+    // transactions speed the marking up in two ways. A transaction writes one oplog entry instead
+    // of one for each event, and two transactions can use two of the server's cores.
     Parallel.map(
         Items.chunks(items, Math.min(Documents.PAGE, (items.size() + 1) / 2)),
         chunk -> {
@@ -289,7 +298,9 @@ public final class MongoEvents extends MongoState {
 
   /**
    * Follows the collection's change stream, and runs {@code signal} for each new event to wake the
-   * relay. This method also runs {@code signal} as soon as the stream is open. The relay then polls the collection, and finds any events that were written while no stream was open. A new stream therefore does not have to continue where the last one ended, and needs no resume token.
+   * relay. This method also runs {@code signal} as soon as the stream is open. The relay then polls
+   * the collection, and finds any events that were written while no stream was open. A new stream
+   * therefore does not have to continue where the last one ended, and needs no resume token.
    */
   @Override
   public void watch(Runnable signal) throws InterruptedException {

@@ -92,9 +92,11 @@ public final class MongoProvider extends DocumentProvider {
 
   /**
    * Inserts the user name and password into the URL, and parses the result. For a {@code
-   * mongodb+srv} URL, the driver looks up further options in DNS while it parses, so parsing can also fail because DNS is unavailable.
- *
- * <p>The driver's error message about an invalid URL can quote that URL. If the message may contain a secret, this method leaves it out of the exception that it throws.
+   * mongodb+srv} URL, the driver looks up further options in DNS while it parses, so parsing can
+   * also fail because DNS is unavailable.
+   *
+   * <p>The driver's error message about an invalid URL can quote that URL. If the message may
+   * contain a secret, this method leaves it out of the exception that it throws.
    */
   private static ConnectionString parse(StoreUrl url, @Nullable DnsClient dns) {
     String login =

@@ -23,7 +23,8 @@ record Ownership(MongoDatabase database, String name, Bson ours) {
 
   /**
    * Checks that an outbox or inbox can be installed in the collection. The collection must be
-   * unused, or contain only documents that match {@code ours}. Matching documents are accepted, because a service may already have written to the outbox or inbox before it is installed.
+   * unused, or contain only documents that match {@code ours}. Matching documents are accepted,
+   * because a service may already have written to the outbox or inbox before it is installed.
    */
   void requireAvailable() {
     if (ifAllowed(this::isView)
@@ -35,7 +36,9 @@ record Ownership(MongoDatabase database, String name, Bson ours) {
 
   /**
    * Checks that the collection of an existing installation has not been replaced by an
-   * application's collection. Unlike {@link #requireAvailable}, this check accepts documents that do not match {@code ours}, provided that at least one document does match. It also accepts indexes that the user has added.
+   * application's collection. Unlike {@link #requireAvailable}, this check accepts documents that
+   * do not match {@code ours}, provided that at least one document does match. It also accepts
+   * indexes that the user has added.
    */
   void requireNotReplaced() {
     if (ifAllowed(this::isView) || ifAllowed(() -> has(Filters.empty()) && !has(ours))) {

@@ -11,9 +11,21 @@ import org.outboxconnect.relay.store.StoreSession;
 import org.outboxconnect.relay.store.StoreSession.Share;
 
 /**
- * The advisory locks of a polling relay's database session. There are three kinds: <ul> <li>The session holds an exclusive lock for each bucket that it owns. <li>Embedded relays that divide the buckets among themselves take a shared lock on a common key. They count the holders of that lock to learn how many relays there are. <li>A relay <i>declares</i> its destination by taking a shared lock whose key contains that destination. The <i>destination</i> is a digest of the topics and the Kafka cluster to which the relay sends. Other relays read these locks to detect that two services share an outbox by mistake. </ul>
+ * The advisory locks of a polling relay's database session. There are three kinds:
  *
- * <p>The locks belong to one backend of the server. A connection pooler in transaction mode can move the connection to another backend, which does not hold them. The relay therefore cannot work through such a pooler, and fails if it detects one.
+ * <ul>
+ *   <li>The session holds an exclusive lock for each bucket that it owns.
+ *   <li>Embedded relays that divide the buckets among themselves take a shared lock on a common
+ *       key. They count the holders of that lock to learn how many relays there are.
+ *   <li>A relay <i>declares</i> its destination by taking a shared lock whose key contains that
+ *       destination. The <i>destination</i> is a digest of the topics and the Kafka cluster to
+ *       which the relay sends. Other relays read these locks to detect that two services share an
+ *       outbox by mistake.
+ * </ul>
+ *
+ * <p>The locks belong to one backend of the server. A connection pooler in transaction mode can
+ * move the connection to another backend, which does not hold them. The relay therefore cannot work
+ * through such a pooler, and fails if it detects one.
  */
 final class BucketLocks {
 
@@ -70,7 +82,8 @@ final class BucketLocks {
     }
     Queries.RowMapper<Share> share =
         row -> {
-          // Fail if the current backend does not hold the shared lock that was taken above. A missing lock shows that a pooler has moved the connection to another backend.
+          // Fail if the current backend does not hold the shared lock that was taken above. A
+          // missing lock shows that a pooler has moved the connection to another backend.
           if (!row.getBoolean(3)) {
             throw new UnusableTableException(pooler);
           }
@@ -88,7 +101,9 @@ final class BucketLocks {
   /**
    * Returns the destinations that other sessions have declared, each with the name of a relay that
    * declared it. This method fails if the current backend lacks the lock that {@link #declare}
-   * took, which shows that a pooler has moved the connection to another backend. The similar check in {@link #share} is not enough, because a relay that takes all buckets never calls {@code share}.
+   * took, which shows that a pooler has moved the connection to another backend. The similar check
+   * in {@link #share} is not enough, because a relay that takes all buckets never calls {@code
+   * share}.
    */
   Map<Integer, String> destinations() throws SQLException {
     record Lock(int destination, String instance, boolean isOwn) {}

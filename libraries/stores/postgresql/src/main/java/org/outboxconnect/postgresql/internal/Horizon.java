@@ -9,11 +9,18 @@ import java.util.Set;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * Tracks the position up to which no further row can appear in the outbox table. A row's <i>position</i> is its number from the table's sequence. Positions are assigned before transactions commit, so row 10 can become visible after row 11.
+ * Tracks the position up to which no further row can appear in the outbox table. A row's
+ * <i>position</i> is its number from the table's sequence. Positions are assigned before
+ * transactions commit, so row 10 can become visible after row 11.
  *
- * <p>A transaction that inserts a row locks the table before the row gets its position, and keeps the lock until the commit is visible. This class uses these locks. It first reads the last assigned position, which it calls the <i>candidate</i>. It then lists the transactions that hold such a lock. Any uncommitted row up to the candidate must belong to one of these transactions. When they have all ended, the candidate therefore becomes the tracked position.
+ * <p>A transaction that inserts a row locks the table before the row gets its position, and keeps
+ * the lock until the commit is visible. This class uses these locks. It first reads the last
+ * assigned position, which it calls the <i>candidate</i>. It then lists the transactions that hold
+ * such a lock. Any uncommitted row up to the candidate must belong to one of these transactions.
+ * When they have all ended, the candidate therefore becomes the tracked position.
  *
- * <p>Transactions that only read, or that write only to other tables, do not hold back the tracked position, however old they are.
+ * <p>Transactions that only read, or that write only to other tables, do not hold back the tracked
+ * position, however old they are.
  */
 final class Horizon {
 

@@ -27,7 +27,12 @@ final class OutboxReader {
    * The query that reads a batch of rows. It converts each payload to text once and adds up the
    * sizes of the rows, so that the batch ends when it reaches its size limit.
    *
-   * <p>The query also returns the current end of the WAL, for {@link #walEnd()}. The relay knows that the rows are durable if the WAL has been flushed up to that LSN. The condition {@code EXISTS (SELECT FROM wal)} makes PostgreSQL read the LSN after it has taken the snapshot, and before it scans the table. The LSN thus lies after the commits of all returned rows. The LSN must be read before the scan, because the scan can itself write WAL by pruning a page. The relay does not need that WAL to be flushed.
+   * <p>The query also returns the current end of the WAL, for {@link #walEnd()}. The relay knows
+   * that the rows are durable if the WAL has been flushed up to that LSN. The condition {@code
+   * EXISTS (SELECT FROM wal)} makes PostgreSQL read the LSN after it has taken the snapshot, and
+   * before it scans the table. The LSN thus lies after the commits of all returned rows. The LSN
+   * must be read before the scan, because the scan can itself write WAL by pruning a page. The
+   * relay does not need that WAL to be flushed.
    */
   private static final String ROWS =
       """
@@ -113,7 +118,8 @@ final class OutboxReader {
 
   /**
    * Reads the next events after a position, apart from those that {@link #SENDABLE} excludes. The
-   * result can include events for unavailable Kafka partitions. {@code query} identifies such events with a Java predicate, which SQL cannot evaluate, so the caller has to filter them out.
+   * result can include events for unavailable Kafka partitions. {@code query} identifies such
+   * events with a Java predicate, which SQL cannot evaluate, so the caller has to filter them out.
    */
   Rows read(long after, Query query, Collection<Event> skipped) throws SQLException {
     int wanted = Math.min(limit, query.limit());
@@ -136,7 +142,10 @@ final class OutboxReader {
   }
 
   /**
-   * Estimates the size of rows in bytes. The caller compares the estimate with the size limit, to learn whether that limit has cut the batch short. The estimate is never lower than the size that the query has measured. If it were lower, the caller could overlook the cut, and wrongly conclude that the table has no further rows.
+   * Estimates the size of rows in bytes. The caller compares the estimate with the size limit, to
+   * learn whether that limit has cut the batch short. The estimate is never lower than the size
+   * that the query has measured. If it were lower, the caller could overlook the cut, and wrongly
+   * conclude that the table has no further rows.
    */
   private static long bytesOf(List<EventRow> rows) {
     return 3 * rows.stream().mapToLong(EventRow::characters).sum();

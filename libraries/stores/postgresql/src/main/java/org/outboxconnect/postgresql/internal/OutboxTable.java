@@ -34,7 +34,11 @@ record OutboxTable(long oid, String name, @Nullable String sequence, String park
       """;
 
   /**
-   * Returns a row if {@link #find} may look for the outbox in the schema {@code outbox_connect}. There are two conditions. First, Outbox Connect must be installed in that schema and in no other schema of the database. With several installations, the outbox in {@code outbox_connect} could belong to another service. Second, the role must have the privilege {@code USAGE} on the schema. Without that privilege, looking up the table with {@code to_regclass} would fail.
+   * Returns a row if {@link #find} may look for the outbox in the schema {@code outbox_connect}.
+   * There are two conditions. First, Outbox Connect must be installed in that schema and in no
+   * other schema of the database. With several installations, the outbox in {@code outbox_connect}
+   * could belong to another service. Second, the role must have the privilege {@code USAGE} on the
+   * schema. Without that privilege, looking up the table with {@code to_regclass} would fail.
    */
   private static final String MAY_USE_OWN_SCHEMA =
       """
@@ -44,10 +48,13 @@ record OutboxTable(long oid, String name, @Nullable String sequence, String park
 
   /**
    * Finds the table with the configured name. The result is empty if there is no such table.
- *
- * <p>The name can refer to an adopted table, whose trigger {@code outbox_forward} forwards the application's rows to an outbox. The result is then that outbox.
- *
- * <p>If the configured name is the default, {@code outbox}, and the search path has no outbox of that name, this method also looks in the schema {@code outbox_connect}. It does so only if Outbox Connect is installed in no other schema of the database.
+   *
+   * <p>The name can refer to an adopted table, whose trigger {@code outbox_forward} forwards the
+   * application's rows to an outbox. The result is then that outbox.
+   *
+   * <p>If the configured name is the default, {@code outbox}, and the search path has no outbox of
+   * that name, this method also looks in the schema {@code outbox_connect}. It does so only if
+   * Outbox Connect is installed in no other schema of the database.
    */
   static Optional<OutboxTable> find(Connection connection, String configured) throws SQLException {
     Optional<OutboxTable> named = read(connection, configured);

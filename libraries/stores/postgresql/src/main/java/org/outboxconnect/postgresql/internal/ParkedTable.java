@@ -101,9 +101,14 @@ final class ParkedTable {
   }
 
   /**
-   * Whether an operator has newly resolved the parked events of any of these aggregates. The caller passes the aggregates whose later events the relay is holding back. An aggregate counts as resolved if it has no entry left in the table of parked events.
- *
- * <p>The caller can pass a resolved aggregate several times, because the relay keeps holding back an aggregate while its parked event is in flight, even if the event's entry is gone. A result of true makes the caller discard its batch and read again, which is needed only once. This method therefore returns false if it finds the same resolved aggregates as the previous call.
+   * Whether an operator has newly resolved the parked events of any of these aggregates. The caller
+   * passes the aggregates whose later events the relay is holding back. An aggregate counts as
+   * resolved if it has no entry left in the table of parked events.
+   *
+   * <p>The caller can pass a resolved aggregate several times, because the relay keeps holding back
+   * an aggregate while its parked event is in flight, even if the event's entry is gone. A result
+   * of true makes the caller discard its batch and read again, which is needed only once. This
+   * method therefore returns false if it finds the same resolved aggregates as the previous call.
    */
   boolean hasNewlyResolved(Set<String> aggregates) throws SQLException {
     String before = lastResolved;

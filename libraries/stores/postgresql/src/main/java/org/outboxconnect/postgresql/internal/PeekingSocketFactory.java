@@ -74,7 +74,10 @@ public final class PeekingSocketFactory extends SocketFactory {
   public static boolean awaitBytes(int maxMillis) throws IOException, InterruptedException {
     PeekingSocket socket = EMPTY.get();
     if (socket == null || socket.isClosed()) {
-      // There is no open socket to wait on, so pause briefly and let the caller try to read. The socket is null if the driver has not peeked yet, or if the driver uses another socket factory. The socket can be closed because Kafka Connect reuses threads, so the thread-local variable may still hold the socket of an earlier task.
+      // There is no open socket to wait on, so pause briefly and let the caller try to read. The
+      // socket is null if the driver has not peeked yet, or if the driver uses another socket
+      // factory. The socket can be closed because Kafka Connect reuses threads, so the thread-local
+      // variable may still hold the socket of an earlier task.
       Thread.sleep(1);
       return true;
     }

@@ -28,7 +28,10 @@ import org.slf4j.LoggerFactory;
  * through which the relay owns its buckets. The relay also reads events and marks them as published
  * on that connection, which is always in autocommit mode.
  *
- * <p>Before the relay sends the events that it has read, it <i>confirms</i> two things. The session must still own its buckets, and the events must be durable. An event can be visible but not yet durable, for example if its writer committed asynchronously. If {@link #isConfirmed} does not prove both things, the relay calls {@link #mark} with {@code confirm}.
+ * <p>Before the relay sends the events that it has read, it <i>confirms</i> two things. The session
+ * must still own its buckets, and the events must be durable. An event can be visible but not yet
+ * durable, for example if its writer committed asynchronously. If {@link #isConfirmed} does not
+ * prove both things, the relay calls {@link #mark} with {@code confirm}.
  */
 public final class PostgresSession implements StoreSession {
 
@@ -175,7 +178,10 @@ public final class PostgresSession implements StoreSession {
             connection.unwrap(PGConnection.class).getNotifications();
           }
           Optional<Batch> batch = scan.read(query);
-          // An operator may have resolved parked events, for example by correcting their aggregate, so that these events can be sent. This read may have begun at a position after the first of them. The batch could then lack that event, but contain events that must follow it. So discard the batch, and read again from the first position.
+          // An operator may have resolved parked events, for example by correcting their aggregate,
+          // so that these events can be sent. This read may have begun at a position after the
+          // first of them. The batch could then lack that event, but contain events that must
+          // follow it. So discard the batch, and read again from the first position.
           if (batch.isPresent()
               && !batch.get().rows().isEmpty()
               && parked.hasNewlyResolved(query.waiting().keySet())) {
@@ -202,7 +208,10 @@ public final class PostgresSession implements StoreSession {
   }
 
   /**
-   * Whether the rows of the last read are known to be durable. A confirmation also requires that this session still owns its buckets, but the read has already proved that. Each read ends with a further statement on the same connection. That statement has succeeded, so the database session and its advisory locks still existed after the rows were read.
+   * Whether the rows of the last read are known to be durable. A confirmation also requires that
+   * this session still owns its buckets, but the read has already proved that. Each read ends with
+   * a further statement on the same connection. That statement has succeeded, so the database
+   * session and its advisory locks still existed after the rows were read.
    */
   @Override
   public boolean isConfirmed() {
@@ -249,7 +258,9 @@ public final class PostgresSession implements StoreSession {
         return statement.execute(FLUSH.formatted(write));
       } catch (SQLException e) {
         if (Problem.concernsTable(e)) {
-          // An object or a privilege is missing. End the failed transaction, because the connection is used again: the session either retries the flush with WRITE_ROW, or runs the checks of verify().
+          // An object or a privilege is missing. End the failed transaction, because the connection
+          // is used again: the session either retries the flush with WRITE_ROW, or runs the checks
+          // of verify().
           statement.execute("ROLLBACK");
         }
         throw e;

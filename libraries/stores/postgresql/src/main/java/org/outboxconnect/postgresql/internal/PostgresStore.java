@@ -125,7 +125,9 @@ public final class PostgresStore implements OutboxStore {
 
   /**
    * Registers the relay in {@code outbox_registry} if possible. Once the relay is registered,
-   * writers store events in a form that polling can read. Each session registers the relay when it opens. This method does so earlier, so that the writers have switched before Connect reports the task as running. A failure is ignored, because the session will register the relay anyway.
+   * writers store events in a form that polling can read. Each session registers the relay when it
+   * opens. This method does so earlier, so that the writers have switched before Connect reports
+   * the task as running. A failure is ignored, because the session will register the relay anyway.
    */
   public void tryToRegister() {
     try (Connection connection = endpoint.open()) {

@@ -18,7 +18,9 @@ public record Problem(String key, String text) {
   static final String NOTIFY = "notify.enabled";
 
   /**
-   * The advice that is appended to the error "protocol violation" (SQLSTATE 08P01). The likely cause is the connection pooler PgBouncer. PgBouncer cannot preserve the session settings that a client passes when it connects, so it rejects such a client with this error.
+   * The advice that is appended to the error "protocol violation" (SQLSTATE 08P01). The likely
+   * cause is the connection pooler PgBouncer. PgBouncer cannot preserve the session settings that a
+   * client passes when it connects, so it rejects such a client with this error.
    */
   private static final String POOLER =
       " [Hint: if that is a pooler, give the host and port of the server itself]";

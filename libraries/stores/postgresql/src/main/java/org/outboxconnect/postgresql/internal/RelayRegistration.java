@@ -13,7 +13,9 @@ import org.slf4j.LoggerFactory;
  * Registers the polling relay in {@code outbox_registry}. The outbox's write functions then leave
  * each event in the table, whatever the write mode, so that polling can find it.
  *
- * <p>If the schema has no registry, the outcome depends on where the relay runs. A Kafka Connect connector logs a warning and still relays the outbox, whereas an embedded relay refuses to relay it.
+ * <p>If the schema has no registry, the outcome depends on where the relay runs. A Kafka Connect
+ * connector logs a warning and still relays the outbox, whereas an embedded relay refuses to relay
+ * it.
  */
 final class RelayRegistration {
 
@@ -50,9 +52,9 @@ final class RelayRegistration {
   private List<String> logged = List.of();
 
   /**
-   * Registers the relay, and logs the resulting warnings, except those that the previous registration also produced. The
-   * relay repeats the registration periodically, because the registry can change while the relay
-   * runs.
+   * Registers the relay, and logs the resulting warnings, except those that the previous
+   * registration also produced. The relay repeats the registration periodically, because the
+   * registry can change while the relay runs.
    */
   void renew(Connection connection, OutboxTable table, PostgresStore store) throws SQLException {
     List<String> warnings = register(connection, table, store);

@@ -60,7 +60,8 @@ public final class Reports extends PendingErrors {
   /**
    * Creates a collector without connecting.
    *
-   * @param slot the slot of a CDC relay. The counts belong to the outboxes that use this slot. The polling relay passes null, and names its outbox with {@link #setOutbox} instead
+   * @param slot the slot of a CDC relay. The counts belong to the outboxes that use this slot. The
+   *     polling relay passes null, and names its outbox with {@link #setOutbox} instead
    */
   public Reports(Connections connections, @Nullable String slot) {
     this.connections = connections;

@@ -93,7 +93,11 @@ public final class SessionOptions {
   }
 
   /**
-   * Returns the settings of {@link #FIXED} together with three timeouts. The timeouts end the database session of a relay whose process hangs, and so free that relay's locks. TCP keepalives cannot detect such a relay, because the kernel of its host still answers them. The two idle timeouts apply while the server waits for the next statement. {@code tcp_user_timeout} applies while the server waits for the relay to read a result.
+   * Returns the settings of {@link #FIXED} together with three timeouts. The timeouts end the
+   * database session of a relay whose process hangs, and so free that relay's locks. TCP keepalives
+   * cannot detect such a relay, because the kernel of its host still answers them. The two idle
+   * timeouts apply while the server waits for the next statement. {@code tcp_user_timeout} applies
+   * while the server waits for the relay to read a result.
    */
   private static SessionSettings settings(Duration sessionTimeout) {
     String millis = Long.toString(sessionTimeout.toMillis());

@@ -23,9 +23,14 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A row's <i>position</i> is its number from the table's sequence. Suppose that event A was
  * committed before event B of the same aggregate was inserted. A then has the smaller position, and
- * every query that sees B also sees A. Each query therefore reads rows in the order of their positions, which keeps A ahead of B.
+ * every query that sees B also sees A. Each query therefore reads rows in the order of their
+ * positions, which keeps A ahead of B.
  *
- * <p>A query need not start at the first position. It only has to include every position at which an unread row exists or can still appear. The field {@link #settled} tracks where that range begins. Events that have to wait, for example behind a parked event, stay unchanged in the table. Once {@code settled} has passed their positions, the queries start above those events and do not scan them again.
+ * <p>A query need not start at the first position. It only has to include every position at which
+ * an unread row exists or can still appear. The field {@link #settled} tracks where that range
+ * begins. Events that have to wait, for example behind a parked event, stay unchanged in the table.
+ * Once {@code settled} has passed their positions, the queries start above those events and do not
+ * scan them again.
  */
 final class TableScan {
 
@@ -73,7 +78,9 @@ final class TableScan {
 
   /** Reads the next batch. Returns empty if the sequence was reset. */
   Optional<Batch> read(Query query) throws SQLException {
-    // The position "settled" cannot pass the horizon. So advance the horizon if rows have been read above "settled", to let later queries start above those rows. Also advance it if events have to wait. The queries do not return those events, but should start above them too.
+    // The position "settled" cannot pass the horizon. So advance the horizon if rows have been read
+    // above "settled", to let later queries start above those rows. Also advance it if events have
+    // to wait. The queries do not return those events, but should start above them too.
     if ((settled < lastRead || settled == Long.MIN_VALUE || excludesEvents(query))
         && System.nanoTime() - nextHorizonNanos >= 0) {
       horizon.advance();
@@ -82,7 +89,9 @@ final class TableScan {
     List<EventRow> retries = reader.read(query.retries());
     OutboxReader.Rows found =
         query.limit() == 0 ? new OutboxReader.Rows(List.of(), true) : readNewRows(query);
-    // Check whether the sequence was reset. After a reset, new rows get low positions, so a query that starts at "settled" misses them. The check has to follow the queries. If it came first, the sequence could be reset unnoticed between the check and the queries.
+    // Check whether the sequence was reset. After a reset, new rows get low positions, so a query
+    // that starts at "settled" misses them. The check has to follow the queries. If it came first,
+    // the sequence could be reset unnoticed between the check and the queries.
     if (sequence.wasReset(reader.walEnd())) {
       LOG.info("The sequence of {} was reset; reading from the start", table.name());
       horizon.reset();
@@ -136,9 +145,13 @@ final class TableScan {
   }
 
   /**
-   * Makes the next query start at the first position, and also resets {@link #reached}. Call this method when rows that earlier queries excluded no longer have to wait.
- *
- * <p>Those rows may precede a parked event, and a retry of that event must not be sent before them. The relay retries a parked event only if {@link #hasReached} is true for its position. Resetting {@code reached} therefore delays the retry until the queries have read the earlier rows.
+   * Makes the next query start at the first position, and also resets {@link #reached}. Call this
+   * method when rows that earlier queries excluded no longer have to wait.
+   *
+   * <p>Those rows may precede a parked event, and a retry of that event must not be sent before
+   * them. The relay retries a parked event only if {@link #hasReached} is true for its position.
+   * Resetting {@code reached} therefore delays the retry until the queries have read the earlier
+   * rows.
    */
   void rescan() {
     rewind();

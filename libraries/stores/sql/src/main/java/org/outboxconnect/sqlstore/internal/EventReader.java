@@ -26,12 +26,17 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
 final class EventReader {
 
   /**
-   * An event's size and its row, as {@link #load} returns them. That method measures every event, but loads the content only if the event does not exceed the argument {@code maxBytes}. For a larger event, the row is null. In the first query of a batch, {@code maxBytes} is at most the batch's size limit divided by the number of events.
+   * An event's size and its row, as {@link #load} returns them. That method measures every event,
+   * but loads the content only if the event does not exceed the argument {@code maxBytes}. For a
+   * larger event, the row is null. In the first query of a batch, {@code maxBytes} is at most the
+   * batch's size limit divided by the number of events.
    */
   private record Measured(long bytes, @Nullable EventRow row) {}
 
   /**
-   * The rows that fit into one batch. The requested events are taken in order until the batch is full, and {@code covered} is the number of events that were taken. There can be fewer rows than that, because an event has no row if it has been published or deleted since it was chosen.
+   * The rows that fit into one batch. The requested events are taken in order until the batch is
+   * full, and {@code covered} is the number of events that were taken. There can be fewer rows than
+   * that, because an event has no row if it has been published or deleted since it was chosen.
    */
   private record Content(List<EventRow> rows, int covered) {}
 
@@ -42,7 +47,8 @@ final class EventReader {
 
   /**
    * The maximum number of events in the next read. It doubles after each read whose events all fit
-   * into the batch. Without this limit, the database could measure many payloads for which the batch has no room.
+   * into the batch. Without this limit, the database could measure many payloads for which the
+   * batch has no room.
    */
   private int limit = 100;
 

@@ -19,11 +19,20 @@ import org.outboxconnect.sql.internal.Table;
  * column {@code lane}. Each bucket has two lanes: one for its <i>held</i> events, which have to
  * wait, and one for its other unpublished events.
  *
- * <p>A row's <i>position</i> is the number that the database assigns to it on insert. The <i>cursor</i> is the position up to which earlier scans have read. A <i>window</i> is a range of positions just above the cursor.
+ * <p>A row's <i>position</i> is the number that the database assigns to it on insert. The
+ * <i>cursor</i> is the position up to which earlier scans have read. A <i>window</i> is a range of
+ * positions just above the cursor.
  *
- * <p>A scan reads events with two statements. The first statement reads the unpublished events in a window, including the held events. The second statement reads the unpublished events at or below the cursor, except the held events. It finds events whose transactions committed after the cursor had passed their positions, and events that an operator has asked to publish again.
+ * <p>A scan reads events with two statements. The first statement reads the unpublished events in a
+ * window, including the held events. The second statement reads the unpublished events at or below
+ * the cursor, except the held events. It finds events whose transactions committed after the cursor
+ * had passed their positions, and events that an operator has asked to publish again.
  *
- * <p>The window is read first in order to keep the order within an aggregate. Suppose that event A lies below the cursor, and that a later event B of the same aggregate lies in the window. Writers lock the aggregate, so A commits before B. If the first statement sees B, the second statement therefore sees A. With the statements in the opposite order, both events could commit between them, and the scan would find only B.
+ * <p>The window is read first in order to keep the order within an aggregate. Suppose that event A
+ * lies below the cursor, and that a later event B of the same aggregate lies in the window. Writers
+ * lock the aggregate, so A commits before B. If the first statement sees B, the second statement
+ * therefore sees A. With the statements in the opposite order, both events could commit between
+ * them, and the scan would find only B.
  */
 final class LaneScan implements Scan {
 
@@ -31,7 +40,8 @@ final class LaneScan implements Scan {
   private static final int MAX_STEP = 8;
 
   /**
-   * Sorts the rows in the order of the index on lane and position. If a row limit cuts off the result, the result thus never contains an event without the earlier events of the same lane.
+   * Sorts the rows in the order of the index on lane and position. If a row limit cuts off the
+   * result, the result thus never contains an event without the earlier events of the same lane.
    */
   private static final String BY_LANE = " ORDER BY lane, position";
 
@@ -76,7 +86,11 @@ final class LaneScan implements Scan {
       isCut = late.size() == limit;
     }
     if (isCut && query.buckets().size() == StoreSession.BUCKETS) {
-      // A relay that owns all buckets also keeps the order between aggregates. But the limit has cut off a result that was sorted by lane, so the events of the first lanes would be sent ahead of older events in the other lanes. Repeat the query sorted by position, and move the cursor back to the last position that it returns. The remaining events are then above the cursor, so later scans read them in their windows and need not repeat this query.
+      // A relay that owns all buckets also keeps the order between aggregates. But the limit has
+      // cut off a result that was sorted by lane, so the events of the first lanes would be sent
+      // ahead of older events in the other lanes. Repeat the query sorted by position, and move the
+      // cursor back to the last position that it returns. The remaining events are then above the
+      // cursor, so later scans read them in their windows and need not repeat this query.
       late = late(sql, query, from, " ORDER BY position", limit);
       long end = late.size() < limit ? from : late.get(limit - 1).event.position();
       return choose(late, query, wanted, START, end, false);

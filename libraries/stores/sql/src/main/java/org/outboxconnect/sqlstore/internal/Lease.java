@@ -23,9 +23,11 @@ import org.outboxconnect.sql.internal.Table;
  * <outbox>_relay}, and the rows of {@code <outbox>_bucket} that name the session.
  *
  * <p>The session owns its buckets for as long as its row exists. Other relays delete the row once
- * it has expired by the database's clock, and only then take the buckets. A session whose row has expired can therefore still renew its lease until the row is deleted.
+ * it has expired by the database's clock, and only then take the buckets. A session whose row has
+ * expired can therefore still renew its lease until the row is deleted.
  *
- * <p>Each statement commits at once. If a relay's process hangs or is suspended, it therefore holds no lock that would block the other relays.
+ * <p>Each statement commits at once. If a relay's process hangs or is suspended, it therefore holds
+ * no lock that would block the other relays.
  */
 final class Lease {
 
@@ -69,7 +71,10 @@ final class Lease {
         instance);
   }
 
-  /** Extends the lease. Returns false if the session's row has been deleted, as happens after the lease has expired. Thread-safe. */
+  /**
+   * Extends the lease. Returns false if the session's row has been deleted, as happens after the
+   * lease has expired. Thread-safe.
+   */
   boolean renew(Sql sql) throws SQLException {
     return sql.update(
             "UPDATE %s SET expires_at = %s + %s WHERE session_id = ?"
@@ -98,7 +103,8 @@ final class Lease {
   }
 
   /**
-   * Returns an SQL condition that is true while the session still owns its buckets. The condition checks that the session's row exists.
+   * Returns an SQL condition that is true while the session still owns its buckets. The condition
+   * checks that the session's row exists.
    */
   String isHeld() {
     return "EXISTS (SELECT 1 FROM %s WHERE session_id = '%s')".formatted(relays, id);
@@ -116,7 +122,8 @@ final class Lease {
 
   /**
    * Adds this session to the relays that divide the buckets among themselves. Returns the number of
-   * those relays, and this session's index among them. Returns empty if the session's row has been deleted.
+   * those relays, and this session's index among them. Returns empty if the session's row has been
+   * deleted.
    */
   Optional<Share> share(Sql sql) throws SQLException {
     if (!isBalanced) {

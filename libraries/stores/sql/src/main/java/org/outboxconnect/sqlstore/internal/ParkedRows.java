@@ -13,7 +13,9 @@ import org.outboxconnect.sql.internal.Table;
 record ParkedRows(Table outbox, EventColumns columns, Lease lease) {
 
   /**
-   * Loads the parked events of these buckets that are still unpublished. The query uses COALESCE instead of {@code published_at IS NULL}. With the plain condition, the planner could start the join by reading all unpublished rows of the outbox, instead of starting with the parked rows.
+   * Loads the parked events of these buckets that are still unpublished. The query uses COALESCE
+   * instead of {@code published_at IS NULL}. With the plain condition, the planner could start the
+   * join by reading all unpublished rows of the outbox, instead of starting with the parked rows.
    */
   List<Parked> load(Sql sql, Set<Integer> buckets) throws SQLException {
     return sql.query(

@@ -9,9 +9,14 @@ import org.outboxconnect.sql.internal.Sql;
 /**
  * Chooses the events that the polling relay sends next, without loading their payloads and headers.
  *
- * <p>An event's <i>position</i> is the number that the database assigns to its row on insert. Events do not always commit in the order of their positions, so an event can appear below a position that a scan has already read.
+ * <p>An event's <i>position</i> is the number that the database assigns to its row on insert.
+ * Events do not always commit in the order of their positions, so an event can appear below a
+ * position that a scan has already read.
  *
- * <p>A scan can still keep the order within an aggregate, provided that writers lock the aggregate before they write an event. Suppose that event A is written before event B of the same aggregate. Because of the lock, A commits before B is inserted. So if an SQL statement sees B, that statement and every later statement can also see A.
+ * <p>A scan can still keep the order within an aggregate, provided that writers lock the aggregate
+ * before they write an event. Suppose that event A is written before event B of the same aggregate.
+ * Because of the lock, A commits before B is inserted. So if an SQL statement sees B, that
+ * statement and every later statement can also see A.
  */
 interface Scan {
 
@@ -32,10 +37,11 @@ interface Scan {
    *
    * @param events the chosen events, in the order of their positions
    * @param heldBack the events that were not chosen because they have to wait, for example behind a
-   *     parked event. The relay marks the rows of these events as <i>held</i>, so that later scans can skip them. The list omits events whose rows already have that mark.
+   *     parked event. The relay marks the rows of these events as <i>held</i>, so that later scans
+   *     can skip them. The list omits events whose rows already have that mark.
    * @param cursor the cursor to pass to the next call of {@link Scan#next}. Up to this position,
    *     the scans have seen all events that are marked as held.
- * @param isLast whether the scan has found no further new events after the chosen ones
+   * @param isLast whether the scan has found no further new events after the chosen ones
    */
   record Found(List<Event> events, List<Event> heldBack, long cursor, boolean isLast) {}
 }

@@ -24,8 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A polling relay's access to an SQL outbox. The relay owns its buckets through a {@link Lease}, which expires unless it is renewed. A session has one lease, and runs the relay's statements while that lease lasts. It is
- * not a database session, and keeps no connection of its own.
+ * A polling relay's access to an SQL outbox. The relay owns its buckets through a {@link Lease},
+ * which expires unless it is renewed. A session has one lease, and runs the relay's statements
+ * while that lease lasts. It is not a database session, and keeps no connection of its own.
  */
 final class SqlSession implements StoreSession {
 
@@ -51,7 +52,9 @@ final class SqlSession implements StoreSession {
     this.parked = new ParkedRows(store.table, columns, lease);
     reader.useLanes(hasLanes);
     endAbandoned();
-    // If begin() fails because the database's reply is lost, its insert may still have created the lease. The next session must then end that lease, and it ends those in store.abandoned. So keep the lease in that set until begin() has succeeded.
+    // If begin() fails because the database's reply is lost, its insert may still have created the
+    // lease. The next session must then end that lease, and it ends those in store.abandoned. So
+    // keep the lease in that set until begin() has succeeded.
     store.abandoned.add(lease.id);
     store.call(sql -> lease.begin(sql, store.instance));
     store.abandoned.remove(lease.id);
@@ -145,7 +148,9 @@ final class SqlSession implements StoreSession {
 
   /**
    * Marks events as published. With {@code confirm}, the session must also prove that it still owns
-   * its buckets, and that everything it has read is durable. A check of the lease proves the ownership. Durability needs no check, because the databases of this store make a commit visible only once it is as durable as their settings require.
+   * its buckets, and that everything it has read is durable. A check of the lease proves the
+   * ownership. Durability needs no check, because the databases of this store make a commit visible
+   * only once it is as durable as their settings require.
    */
   @Override
   public void mark(List<Event> events, boolean confirm) throws StoreException {

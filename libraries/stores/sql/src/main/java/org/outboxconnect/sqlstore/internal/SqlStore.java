@@ -26,7 +26,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives the polling relay access to an outbox table in an SQL database. The relay works through a session ({@link SqlSession}), which marks events as published by setting {@code published_at}. Each session has a {@link Lease}. A lease is a claim to some buckets, which is stored in the database and expires unless the session renews it.
+ * Gives the polling relay access to an outbox table in an SQL database. The relay works through a
+ * session ({@link SqlSession}), which marks events as published by setting {@code published_at}.
+ * Each session has a {@link Lease}. A lease is a claim to some buckets, which is stored in the
+ * database and expires unless the session renews it.
  */
 final class SqlStore implements OutboxStore {
 
@@ -64,9 +67,14 @@ final class SqlStore implements OutboxStore {
   public StoreSession open() throws StoreException {
     boolean hasLanes = check();
     Optional<Finding> rejected = call(new Rehearsal(table)::run);
-    // Fail if the database has rejected a trial run of the relay's statements. An application with an embedded relay can still write events in that situation, so it should be able to start. The failure is therefore reported as transient, because a transient failure does not prevent the start.
+    // Fail if the database has rejected a trial run of the relay's statements. An application with
+    // an embedded relay can still write events in that situation, so it should be able to start.
+    // The failure is therefore reported as transient, because a transient failure does not prevent
+    // the start.
     if (rejected.isPresent()) {
-      // Close the idle connections, so that the next attempt reconnects. An operator may fix the problem by changing a global server setting, and such a change applies only to new connections.
+      // Close the idle connections, so that the next attempt reconnects. An operator may fix the
+      // problem by changing a global server setting, and such a change applies only to new
+      // connections.
       database.close();
       throw new StoreException(StoreException.Kind.TRANSIENT, rejected.get().message(), null);
     }

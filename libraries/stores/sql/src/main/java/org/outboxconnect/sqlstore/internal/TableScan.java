@@ -10,7 +10,9 @@ import org.outboxconnect.relay.store.StoreSession.Query;
 import org.outboxconnect.sql.internal.Sql;
 
 /**
- * Chooses the next events to publish by paging through the unpublished rows, always starting with the oldest. This scan is for an outbox on which {@link LaneScan} cannot be used, because the table lacks the indexed column {@code lane}.
+ * Chooses the next events to publish by paging through the unpublished rows, always starting with
+ * the oldest. This scan is for an outbox on which {@link LaneScan} cannot be used, because the
+ * table lacks the indexed column {@code lane}.
  */
 record TableScan(EventColumns columns) implements Scan {
 
@@ -21,9 +23,14 @@ record TableScan(EventColumns columns) implements Scan {
   /**
    * Finds the next events. A <i>pass</i> reads the unpublished rows with one query for each page.
    *
-   * <p>A pass over several pages can miss an event. Suppose that a transaction writes the event A, which belongs on page 1, and the event B, which belongs on page 2. The transaction commits after the query for page 1, but before the query for page 2. The pass then sees B without A, so B would be published first.
- *
- * <p>If the first pass needs several pages, this method therefore makes a second pass, which sees A too. The method compares the two results, and returns only the events before the first difference. No event is missing among those.
+   * <p>A pass over several pages can miss an event. Suppose that a transaction writes the event A,
+   * which belongs on page 1, and the event B, which belongs on page 2. The transaction commits
+   * after the query for page 1, but before the query for page 2. The pass then sees B without A, so
+   * B would be published first.
+   *
+   * <p>If the first pass needs several pages, this method therefore makes a second pass, which sees
+   * A too. The method compares the two results, and returns only the events before the first
+   * difference. No event is missing among those.
    */
   @Override
   public Found next(Sql sql, Query query, int wanted, long cursor) throws SQLException {

@@ -15,7 +15,9 @@ import org.jspecify.annotations.Nullable;
  * Replaces the queue between Debezium's streaming thread and Connect's task. It collects the
  * records in one batch, which the task takes whole. Thread-safe.
  *
- * <p>A batch that is ready to be taken is called <i>due</i>. The batch becomes due when it is full, or when the replication socket has no more data. If neither happens, the batch becomes due after the task has waited a few milliseconds.
+ * <p>A batch that is ready to be taken is called <i>due</i>. The batch becomes due when it is full,
+ * or when the replication socket has no more data. If neither happens, the batch becomes due after
+ * the task has waited a few milliseconds.
  */
 final class HandOver implements QueueProvider<DataChangeEvent> {
 
@@ -129,7 +131,9 @@ final class HandOver implements QueueProvider<DataChangeEvent> {
   }
 
   /**
-   * Removes the first record. The task normally uses {@link #take} instead. Only Debezium's own poll calls this method, and only between a failure of the streaming thread and the moment at which Debezium reports that failure.
+   * Removes the first record. The task normally uses {@link #take} instead. Only Debezium's own
+   * poll calls this method, and only between a failure of the streaming thread and the moment at
+   * which Debezium reports that failure.
    */
   @Override
   public synchronized @Nullable DataChangeEvent poll() {

@@ -11,7 +11,11 @@ import org.apache.kafka.connect.data.SchemaBuilder;
 import org.apache.kafka.connect.data.Struct;
 
 /**
- * Makes Debezium update its lag metric only for a sample of the events. To update that metric, Debezium wakes a metrics thread for every event that has a timestamp. If an event's schema has the field {@code source.ts_usec}, Debezium takes the timestamp from that field. This class adds the field to the schema, but fills it in for only one event per 100 ms. For all other events the field is null, so the metrics thread is not woken.
+ * Makes Debezium update its lag metric only for a sample of the events. To update that metric,
+ * Debezium wakes a metrics thread for every event that has a timestamp. If an event's schema has
+ * the field {@code source.ts_usec}, Debezium takes the timestamp from that field. This class adds
+ * the field to the schema, but fills it in for only one event per 100 ms. For all other events the
+ * field is null, so the metrics thread is not woken.
  */
 public final class SampledLag extends PostgresSourceInfoStructMaker {
 

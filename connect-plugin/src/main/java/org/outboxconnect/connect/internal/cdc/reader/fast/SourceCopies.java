@@ -17,7 +17,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Creates the struct {@code source}, which holds the metadata of a Debezium change event. Within a
  * transaction, the metadata of consecutive changes usually differs only in the LSN. In that case,
- * this class copies the previous struct and replaces the LSN. Without these copies, Debezium's thread spends a fifth of its time on building and validating a new {@code source} struct for every change.
+ * this class copies the previous struct and replaces the LSN. Without these copies, Debezium's
+ * thread spends a fifth of its time on building and validating a new {@code source} struct for
+ * every change.
  */
 final class SourceCopies {
 

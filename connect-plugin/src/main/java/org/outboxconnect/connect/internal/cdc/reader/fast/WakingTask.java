@@ -86,7 +86,9 @@ public final class WakingTask extends PostgresConnectorTask {
   }
 
   /**
-   * Asks Debezium to confirm to the slot the offset that Connect has stored. Debezium does that only at the start of the next poll. This method therefore also ends the current poll, which could otherwise keep waiting for events and delay the confirmation.
+   * Asks Debezium to confirm to the slot the offset that Connect has stored. Debezium does that
+   * only at the start of the next poll. This method therefore also ends the current poll, which
+   * could otherwise keep waiting for events and delay the confirmation.
    */
   @Override
   public void commit() throws InterruptedException {

@@ -119,7 +119,9 @@ public final class DeadLetterTopic implements AutoCloseable {
     add(headers, "topic", raw.topic());
     add(headers, "partition", Integer.toString(raw.partition()));
     add(headers, "offset", Long.toString(raw.offset()));
-    // If a record has no event ID, the consumer can derive an ID from the record's topic, partition, offset and timestamp. A redrive must derive the same ID, so store the original timestamp too.
+    // If a record has no event ID, the consumer can derive an ID from the record's topic,
+    // partition, offset and timestamp. A redrive must derive the same ID, so store the original
+    // timestamp too.
     if (RecordIds.eventId(raw.headers()) == null) {
       add(headers, "timestamp", Long.toString(raw.timestamp()));
     }

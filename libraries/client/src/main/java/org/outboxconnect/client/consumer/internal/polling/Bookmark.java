@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param topic the topic that the offset belongs to; null until the brokers have reported the
  *     topic's ID
- * @param checkpoint an offset up to which the database has durably recorded the partition as processed, or 0 if no such offset is known. The consumer records that progress in the column {@code inbox_progress.finished_to}. If the column's value is later found to be lower than the checkpoint, the database has lost transactions
+ * @param checkpoint an offset up to which the database has durably recorded the partition as
+ *     processed, or 0 if no such offset is known. The consumer records that progress in the column
+ *     {@code inbox_progress.finished_to}. If the column's value is later found to be lower than the
+ *     checkpoint, the database has lost transactions
  */
 record Bookmark(@Nullable TopicIdentity topic, long checkpoint) {
 
@@ -29,7 +32,10 @@ record Bookmark(@Nullable TopicIdentity topic, long checkpoint) {
    */
   record TopicIdentity(String clusterId, String topicId) {}
 
-  /** Parses an offset's metadata. Returns {@link #NONE} unless the metadata is a bookmark that was written under the given consumer name. */
+  /**
+   * Parses an offset's metadata. Returns {@link #NONE} unless the metadata is a bookmark that was
+   * written under the given consumer name.
+   */
   static Bookmark parse(String metadata, String consumer) {
     Matcher fields = METADATA.matcher(metadata);
     if (!fields.matches() || !consumer.equals(fields.group(4))) {

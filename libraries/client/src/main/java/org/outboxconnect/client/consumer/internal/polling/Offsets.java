@@ -20,7 +20,11 @@ import org.outboxconnect.client.consumer.internal.processing.Batch;
 
 /**
  * Tracks and commits the offsets of the assigned partitions. For each partition, it also keeps a
- * {@link Bookmark}, which is committed as the offset's metadata. A bookmark records the topic's ID, and a <i>checkpoint</i>, which is an offset up to which the database has durably recorded the partition as processed. If the topic later has another ID in the same cluster, it has been recreated. If the database is later behind the checkpoint, it has lost transactions, for example in a restore. Not thread-safe.
+ * {@link Bookmark}, which is committed as the offset's metadata. A bookmark records the topic's ID,
+ * and a <i>checkpoint</i>, which is an offset up to which the database has durably recorded the
+ * partition as processed. If the topic later has another ID in the same cluster, it has been
+ * recreated. If the database is later behind the checkpoint, it has lost transactions, for example
+ * in a restore. Not thread-safe.
  */
 final class Offsets {
 

@@ -105,9 +105,13 @@ final class PollLoop implements ConsumerRebalanceListener {
 
   /**
    * Returns the records, or none of them if some belong to a partition that this consumer has lost.
-   * In that case, the consumer seeks back, so that it polls the records of its remaining partitions again.
- *
- * <p>With {@code group.protocol=consumer}, Kafka 4.2 can return records of a partition from the same poll that reports the loss of that partition. Suppose that the worker has not yet processed record A, and that such a poll returns the later record B of the same partition. The loss makes the worker drop A. If this method passed B on, B would be applied before A.
+   * In that case, the consumer seeks back, so that it polls the records of its remaining partitions
+   * again.
+   *
+   * <p>With {@code group.protocol=consumer}, Kafka 4.2 can return records of a partition from the
+   * same poll that reports the loss of that partition. Suppose that the worker has not yet
+   * processed record A, and that such a poll returns the later record B of the same partition. The
+   * loss makes the worker drop A. If this method passed B on, B would be applied before A.
    */
   private ConsumerRecords<byte[], byte[]> ofAssigned(ConsumerRecords<byte[], byte[]> records) {
     if (assigned.containsAll(records.partitions())) {
@@ -119,8 +123,9 @@ final class PollLoop implements ConsumerRebalanceListener {
 
   /**
    * Starts a batch with the polled records. If there are no records, this method may start an empty
-   * batch, in which the worker checks the database, for example for committed transactions that a restore has undone. An empty
-   * batch is started after an assignment, periodically, and at the worker's request.
+   * batch, in which the worker checks the database, for example for committed transactions that a
+   * restore has undone. An empty batch is started after an assignment, periodically, and at the
+   * worker's request.
    */
   private void begin(ConsumerRecords<byte[], byte[]> records) {
     if (!verifyPositions(records)) {
@@ -141,9 +146,13 @@ final class PollLoop implements ConsumerRebalanceListener {
   /**
    * Reports the end offsets of the polled partitions to the worker.
    *
-   * <p>While a service that the handler calls is down, a partition's records wait, for at most {@code maxWait}. No record should be delayed by {@code maxWait} twice, so the worker has to know which records were already in the partition during that outage. The end offset shows that.
- *
- * <p>With the setting {@code parallelKeys}, a partition can stay paused for the whole outage, so no poll reveals its end offset. This method therefore also asks the brokers for the end offsets from time to time.
+   * <p>While a service that the handler calls is down, a partition's records wait, for at most
+   * {@code maxWait}. No record should be delayed by {@code maxWait} twice, so the worker has to
+   * know which records were already in the partition during that outage. The end offset shows that.
+   *
+   * <p>With the setting {@code parallelKeys}, a partition can stay paused for the whole outage, so
+   * no poll reveals its end offset. This method therefore also asks the brokers for the end offsets
+   * from time to time.
    */
   private void noteLogEnds(Map<TopicPartition, Long> positions) {
     ifAssigned(
@@ -193,7 +202,9 @@ final class PollLoop implements ConsumerRebalanceListener {
 
   /**
    * Hands the batch to the worker, which prepares it while this thread commits the offsets of the
-   * previous batch. The worker calls the handler only after that commit has succeeded or failed. This method signals that with {@link Batch#release}, whose comment explains why the handler has to wait.
+   * previous batch. The worker calls the handler only after that commit has succeeded or failed.
+   * This method signals that with {@link Batch#release}, whose comment explains why the handler has
+   * to wait.
    */
   private void start(Batch batch) {
     inFlight = batch;
@@ -280,7 +291,10 @@ final class PollLoop implements ConsumerRebalanceListener {
   }
 
   /**
-   * Seeks back after the database has lost committed transactions, for example in a restore, so that the records of those transactions are applied again. The partition is read again from its offset in the table {@code inbox_progress}, or from the beginning if that table has no row for the partition.
+   * Seeks back after the database has lost committed transactions, for example in a restore, so
+   * that the records of those transactions are applied again. The partition is read again from its
+   * offset in the table {@code inbox_progress}, or from the beginning if that table has no row for
+   * the partition.
    */
   private void rewind(TopicPartition partition, OptionalLong finishedTo) {
     LOG.log(
@@ -367,7 +381,8 @@ final class PollLoop implements ConsumerRebalanceListener {
     assigned.removeAll(partitions);
     offsets.revoked(partitions);
     if (inFlight != null) {
-      // This must precede worker.forget. In the other order, the batch could give the worker new records of these partitions after the worker has forgotten the partitions.
+      // This must precede worker.forget. In the other order, the batch could give the worker new
+      // records of these partitions after the worker has forgotten the partitions.
       inFlight.revoke(partitions);
     }
     worker.forget(partitions);

@@ -70,7 +70,10 @@ final class TopicIdentities implements AutoCloseable {
   }
 
   /**
-   * Discards the pending request, and makes the next {@link #poll} send a new one. Call this after reading committed offsets. The pending request may have been sent before the topic was recreated, whereas the offsets may have been committed afterwards. The answer would then have the old topic's ID, although the offsets belong to the new topic.
+   * Discards the pending request, and makes the next {@link #poll} send a new one. Call this after
+   * reading committed offsets. The pending request may have been sent before the topic was
+   * recreated, whereas the offsets may have been committed afterwards. The answer would then have
+   * the old topic's ID, although the offsets belong to the new topic.
    */
   void expire() {
     pending = null;
@@ -125,7 +128,8 @@ final class TopicIdentities implements AutoCloseable {
   }
 
   /**
-   * Returns the topics that the brokers' last answer lacked, because they do not exist, or because the consumer lacks the permission to describe them. Any thread may call this.
+   * Returns the topics that the brokers' last answer lacked, because they do not exist, or because
+   * the consumer lacks the permission to describe them. Any thread may call this.
    */
   Set<String> missing() {
     return missing;

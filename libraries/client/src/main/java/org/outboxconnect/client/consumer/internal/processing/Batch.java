@@ -25,11 +25,17 @@ import org.outboxconnect.client.consumer.internal.Received;
 
 /**
  * The records of one poll and their progress. The {@link Worker} writes the progress and the
- * polling thread reads it. No offset is committed for a partition until the worker has reported that partition's progress.
+ * polling thread reads it. No offset is committed for a partition until the worker has reported
+ * that partition's progress.
  *
- * <p>A record is <em>settled</em> once it needs no more processing, for example because it was applied or dead-lettered.
+ * <p>A record is <em>settled</em> once it needs no more processing, for example because it was
+ * applied or dead-lettered.
  *
- * <p>The consumer stores how far it has processed each partition in the column {@code inbox_progress.finished_to}. A partition's <em>checkpoint</em> is an offset that this column is known to have reached. The consumer commits the checkpoint to Kafka together with the partition's offset. If the column is later found below the checkpoint, the database has lost transactions, for example through a restore.
+ * <p>The consumer stores how far it has processed each partition in the column {@code
+ * inbox_progress.finished_to}. A partition's <em>checkpoint</em> is an offset that this column is
+ * known to have reached. The consumer commits the checkpoint to Kafka together with the partition's
+ * offset. If the column is later found below the checkpoint, the database has lost transactions,
+ * for example through a restore.
  */
 public final class Batch {
 
@@ -152,7 +158,14 @@ public final class Batch {
 
   /**
    * Lets the handler run. The polling thread calls this once the commit of the previous batch's
-   * offsets has succeeded or failed. <p>The handler has to wait so that a crash can be traced to the right records. When a batch begins, it marks its offsets as in flight in {@code inbox_progress}. After a crash, that mark shows which records were being processed. Suppose that the handler crashed the process in batch B, before the offsets of the previous batch A were committed. The restarted consumer would begin with A again. The mark of A would overwrite the mark of B, so nothing would show that B had caused the crash.
+   * offsets has succeeded or failed.
+   *
+   * <p>The handler has to wait so that a crash can be traced to the right records. When a batch
+   * begins, it marks its offsets as in flight in {@code inbox_progress}. After a crash, that mark
+   * shows which records were being processed. Suppose that the handler crashed the process in batch
+   * B, before the offsets of the previous batch A were committed. The restarted consumer would
+   * begin with A again. The mark of A would overwrite the mark of B, so nothing would show that B
+   * had caused the crash.
    */
   public void release() {
     released.complete(true);

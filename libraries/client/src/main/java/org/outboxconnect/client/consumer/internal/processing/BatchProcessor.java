@@ -27,9 +27,13 @@ import org.outboxconnect.client.consumer.internal.processing.RecordTransactions.
  * handler runs, the records are marked as <em>in flight</em> in {@code inbox_progress}. A mark that
  * is still there at the next start shows which records were being processed during a crash.
  *
- * <p>If a record fails and has to wait for a retry, the record is <em>postponed</em>: its partition is paused, while the other partitions continue. After the pause, the record is polled again as part of a later batch.
+ * <p>If a record fails and has to wait for a retry, the record is <em>postponed</em>: its partition
+ * is paused, while the other partitions continue. After the pause, the record is polled again as
+ * part of a later batch.
  *
- * <p>This class processes a batch while the polling thread is still committing the previous batch's offsets to Kafka. The handler must not run until that commit has ended, and the polling thread has <em>released</em> the batch. {@link Batch#release} gives the reason.
+ * <p>This class processes a batch while the polling thread is still committing the previous batch's
+ * offsets to Kafka. The handler must not run until that commit has ended, and the polling thread
+ * has <em>released</em> the batch. {@link Batch#release} gives the reason.
  */
 final class BatchProcessor implements Processor {
 
@@ -192,8 +196,9 @@ final class BatchProcessor implements Processor {
   }
 
   /**
-   * Processes each record in its own transaction, although the records were meant to share one. If the consumer is stopped, or fails with an {@link InboxConsumerException}, this method removes the in-flight marks, so that
-   * the interruption does not look like a crash.
+   * Processes each record in its own transaction, although the records were meant to share one. If
+   * the consumer is stopped, or fails with an {@link InboxConsumerException}, this method removes
+   * the in-flight marks, so that the interruption does not look like a crash.
    */
   private void processSeparated(Begun begun, List<Received> records) {
     try {
@@ -218,7 +223,9 @@ final class BatchProcessor implements Processor {
   }
 
   /**
-   * Applies the records in one transaction. If the handler fails in a transaction with records of several partitions, this method tries again with one transaction for each partition. Only a partition whose own transaction fails is then processed record by record.
+   * Applies the records in one transaction. If the handler fails in a transaction with records of
+   * several partitions, this method tries again with one transaction for each partition. Only a
+   * partition whose own transaction fails is then processed record by record.
    */
   private void processTogether(Begun begun, List<Received> records) {
     List<Received.WithMessage> selected = processor.select(records, begun.parked());
@@ -249,7 +256,8 @@ final class BatchProcessor implements Processor {
   /**
    * Applies the records in one transaction. The message IDs are inserted into the inbox while the
    * polling thread is still committing the previous batch's offsets. Only the handler has to wait
-   * for that commit; see {@link Batch#release}. If the commit of the offsets is slow, this method rolls the database transaction back, waits outside a transaction and starts again.
+   * for that commit; see {@link Batch#release}. If the commit of the offsets is slow, this method
+   * rolls the database transaction back, waits outside a transaction and starts again.
    */
   private Applied applyWhenReleased(
       Batch batch, List<Received.WithMessage> records, ConsumerDatabase.Write finish)
@@ -289,7 +297,11 @@ final class BatchProcessor implements Processor {
   private boolean processOne(Begun begun, Received record, Counting counting) {
     begun.batch().awaitRelease();
     stop.check();
-    // If a crash has left an in-flight mark that covers only this record, the record may have caused the crash. So count the crash as a failed attempt of this record. Do not do so with TransactionPer.RECORD, where a mark of one record is normal. In that mode, each commit removes one record from the mark, so the last record of every batch ends up alone in the mark.
+    // If a crash has left an in-flight mark that covers only this record, the record may have
+    // caused the crash. So count the crash as a failed attempt of this record. Do not do so with
+    // TransactionPer.RECORD, where a mark of one record is normal. In that mode, each commit
+    // removes one record from the mark, so the last record of every batch ends up alone in the
+    // mark.
     boolean crashedAlone =
         settings.transactionPer() == TransactionPer.BATCH
             && begun.previous().stream().anyMatch(row -> row.isOnly(record));

@@ -20,14 +20,21 @@ import org.outboxconnect.client.internal.InboxDefect;
 import org.outboxconnect.client.internal.TestResets;
 
 /**
- * A batch of Kafka records whose processing has begun. This object holds the records, and what two tables contained about them when the processing began. The table {@code inbox_progress} stores how far each partition has been processed, and {@code inbox_parked} lists the dead letters.
+ * A batch of Kafka records whose processing has begun. This object holds the records, and what two
+ * tables contained about them when the processing began. The table {@code inbox_progress} stores
+ * how far each partition has been processed, and {@code inbox_parked} lists the dead letters.
  *
- * <p>A partition's <i>checkpoint</i> is an offset that its row in {@code inbox_progress} is known to have reached. The consumer commits the checkpoint to Kafka together with its offset. If the row is later found below the checkpoint, the database has lost transactions, for example through a restore.
+ * <p>A partition's <i>checkpoint</i> is an offset that its row in {@code inbox_progress} is known
+ * to have reached. The consumer commits the checkpoint to Kafka together with its offset. If the
+ * row is later found below the checkpoint, the database has lost transactions, for example through
+ * a restore.
  */
 record Begun(Batch batch, List<Received> records, List<Progress> previous, ParkedRecords parked) {
 
   /**
-   * Begins a batch. This method first notes in {@code inbox_progress} that the offsets in {@code ranges} are being processed. It then checks that the database has not lost transactions, and looks up the dead letters that affect the records.
+   * Begins a batch. This method first notes in {@code inbox_progress} that the offsets in {@code
+   * ranges} are being processed. It then checks that the database has not lost transactions, and
+   * looks up the dead letters that affect the records.
    *
    * @throws Restored if the database has lost transactions; the batch then lists the partitions
    *     that must be read again
@@ -61,14 +68,20 @@ record Begun(Batch batch, List<Received> records, List<Progress> previous, Parke
   }
 
   /**
-   * Checks that each partition's row in {@code inbox_progress} has reached the partition's checkpoint. If a row has not, this method notes in the batch that the partition must be read again. It then throws {@link Restored}, which rolls back the transaction.
+   * Checks that each partition's row in {@code inbox_progress} has reached the partition's
+   * checkpoint. If a row has not, this method notes in the batch that the partition must be read
+   * again. It then throws {@link Restored}, which rolls back the transaction.
    */
   private static void requireCheckpoints(
       Settings settings, Tables tables, Batch batch, List<Progress> previous) throws SQLException {
     List<Progress> behind = new ArrayList<>();
     for (Progress row : previous) {
       Long mirrored = batch.mirroredCheckpoint(row.partition());
-      // A partition is behind if its progress is below its checkpoint, with one exception. Suppose that the topic was mirrored from another Kafka cluster, and got a new name. inbox_progress has no row for the new name yet, so run() is null, although the database may have lost nothing. The partition is not behind if its row under the old topic name has reached the checkpoint that was committed in the other cluster.
+      // A partition is behind if its progress is below its checkpoint, with one exception. Suppose
+      // that the topic was mirrored from another Kafka cluster, and got a new name. inbox_progress
+      // has no row for the new name yet, so run() is null, although the database may have lost
+      // nothing. The partition is not behind if its row under the old topic name has reached the
+      // checkpoint that was committed in the other cluster.
       if (row.unfinished().first() < batch.checkpoint(row.partition())
           && !(row.run() == null
               && mirrored != null

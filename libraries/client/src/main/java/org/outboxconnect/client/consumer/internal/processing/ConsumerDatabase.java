@@ -62,7 +62,8 @@ final class ConsumerDatabase {
   enum Purpose {
     BOOKKEEPING,
     /**
-     * Bookkeeping in a tenant's database, which the application's {@code MessageContext} has selected. If that database has been removed, the transaction fails instead of being retried.
+     * Bookkeeping in a tenant's database, which the application's {@code MessageContext} has
+     * selected. If that database has been removed, the transaction fails instead of being retried.
      */
     TENANT_BOOKKEEPING,
     /**
@@ -115,7 +116,10 @@ final class ConsumerDatabase {
     return retrying(work, purpose);
   }
 
-  /** Wraps a handler so that it is traced. Tracing is suppressed for the consumer's own statements, so the wrapper turns tracing on for the duration of the handler's call. */
+  /**
+   * Wraps a handler so that it is traced. Tracing is suppressed for the consumer's own statements,
+   * so the wrapper turns tracing on for the duration of the handler's call.
+   */
   Settings.Handler traced(Settings.Handler handler) {
     return (connection, records) -> {
       resumeTracing();
@@ -216,7 +220,9 @@ final class ConsumerDatabase {
   }
 
   /**
-   * Whether the application's {@code MessageContext} has selected a database that no longer exists. A connection pool reports such a database in the same way as an outage. Without this check, the transaction would therefore be retried forever.
+   * Whether the application's {@code MessageContext} has selected a database that no longer exists.
+   * A connection pool reports such a database in the same way as an outage. Without this check, the
+   * transaction would therefore be retried forever.
    */
   private boolean isRemovedTenant(Exception failure) {
     return settings.context() != null && SqlStates.isMissingDatabase(failure);

@@ -38,8 +38,8 @@ record ContextScope(@Nullable AutoCloseable context) implements AutoCloseable {
   }
 
   /**
-   * Removes the context. If the removal fails, the consumer stops, because a context that remains would send
-   * the next transaction to the wrong tenant.
+   * Removes the context. If the removal fails, the consumer stops, because a context that remains
+   * would send the next transaction to the wrong tenant.
    */
   @Override
   public void close() {

@@ -76,7 +76,11 @@ record Effects(Settings settings, Settings.Handler handler) {
   /**
    * Returns the IDs to record in the inbox. An operator can <em>replay</em> a past event for this
    * consumer, which publishes the event again. The replayed record has an inbox ID that is derived
-   * from the event's ID but differs from it, so that the event is applied once more. <p>For a replayed record, the event's own ID is recorded too. The original record may never have arrived, so the inbox may lack that ID. If the original record arrives after the replay, the inbox then recognizes it as a duplicate.
+   * from the event's ID but differs from it, so that the event is applied once more.
+   *
+   * <p>For a replayed record, the event's own ID is recorded too. The original record may never
+   * have arrived, so the inbox may lack that ID. If the original record arrives after the replay,
+   * the inbox then recognizes it as a duplicate.
    */
   private static List<UUID> idsOf(List<Received.WithMessage> records) {
     List<UUID> ids = new ArrayList<>(records.size());
@@ -90,7 +94,10 @@ record Effects(Settings settings, Settings.Handler handler) {
   }
 
   /**
-   * Omits the records that an earlier release of this library has already applied under a truncated ID. Releases up to 0.7.0 dropped digits of some IDs when they parsed the IDs as UUIDs, and stored the truncated IDs in the inbox. A record that such a release has applied therefore looks new when its full ID is inserted.
+   * Omits the records that an earlier release of this library has already applied under a truncated
+   * ID. Releases up to 0.7.0 dropped digits of some IDs when they parsed the IDs as UUIDs, and
+   * stored the truncated IDs in the inbox. A record that such a release has applied therefore looks
+   * new when its full ID is inserted.
    */
   private List<Received.WithMessage> notAppliedEarlier(
       Connection connection, List<Received.WithMessage> records) throws SQLException {

@@ -12,9 +12,13 @@ import org.outboxconnect.client.consumer.internal.Settings;
 /**
  * Handles the failures of records that run ahead. Thread-safe.
  *
- * <p>When a consumer processes different keys in parallel, a record can run in two ways (see {@link KeyScheduler}). It runs <em>ahead</em> if an earlier record of its partition is still unfinished. It runs in its <em>turn</em> once all earlier records have finished.
+ * <p>When a consumer processes different keys in parallel, a record can run in two ways (see {@link
+ * KeyScheduler}). It runs <em>ahead</em> if an earlier record of its partition is still unfinished.
+ * It runs in its <em>turn</em> once all earlier records have finished.
  *
- * <p>Only a turn counts attempts in the database, and only a turn can create a dead letter. A failure of a record that runs ahead is counted only in memory. That count decides when the record is retried ahead, and when it has to wait for its turn instead.
+ * <p>Only a turn counts attempts in the database, and only a turn can create a dead letter. A
+ * failure of a record that runs ahead is counted only in memory. That count decides when the record
+ * is retried ahead, and when it has to wait for its turn instead.
  */
 final class FailuresAhead {
 

@@ -19,7 +19,9 @@ final class HandlerFailure extends Exception {
   /** Where a transaction with the handler has failed. */
   enum Phase {
     /**
-     * The failure occurred in the application's message filter or in its {@code MessageContext}. The context can select another database for a message, such as a tenant's. This phase also applies if that database is unusable.
+     * The failure occurred in the application's message filter or in its {@code MessageContext}.
+     * The context can select another database for a message, such as a tenant's. This phase also
+     * applies if that database is unusable.
      */
     BEFORE_HANDLER,
     HANDLER,
@@ -29,7 +31,8 @@ final class HandlerFailure extends Exception {
      */
     PARTLY_COMMITTED,
     /**
-     * The failure occurred in the commit, or in a callback that the application's transaction framework runs before or after the commit.
+     * The failure occurred in the commit, or in a callback that the application's transaction
+     * framework runs before or after the commit.
      */
     COMMIT
   }
@@ -88,7 +91,12 @@ final class HandlerFailure extends Exception {
   }
 
   /**
-   * Whether the handler has committed or rolled back its transaction itself. <p>The inbox sets a savepoint before it calls the handler, and rolls back to that savepoint after a failure. If the handler has ended the transaction, that rollback fails, and its error is added to this exception as a suppressed exception. A suppressed exception is therefore one sign that the handler has ended the transaction.
+   * Whether the handler has committed or rolled back its transaction itself.
+   *
+   * <p>The inbox sets a savepoint before it calls the handler, and rolls back to that savepoint
+   * after a failure. If the handler has ended the transaction, that rollback fails, and its error
+   * is added to this exception as a suppressed exception. A suppressed exception is therefore one
+   * sign that the handler has ended the transaction.
    */
   boolean hasEndedTransaction() {
     return !connectionBroken

@@ -21,7 +21,9 @@ public record HandlerSpan(String name, Map<String, Object> attributes, boolean c
 
   /**
    * If an event is at least this old, its span only links to the writer's trace instead of
-   * continuing that trace. A tracing back end waits only a limited time for a trace's spans, and then decides whether to keep the trace. This age is longer than that wait, so the handler's span would arrive after the decision.
+   * continuing that trace. A tracing back end waits only a limited time for a trace's spans, and
+   * then decides whether to keep the trace. This age is longer than that wait, so the handler's
+   * span would arrive after the decision.
    */
   private static final Duration MAX_TRACE_AGE = Duration.ofMinutes(1);
 

@@ -41,9 +41,15 @@ final class HandlerTransactions {
   private final List<Received.WithMessage> handled = new ArrayList<>();
 
   /**
-   * The failures of partly committed records, by inbox ID. A record is partly committed if one of the handler's own SQL statements has committed the transaction too early, as DDL does on MySQL. Such a record must be dead-lettered without a retry, because a retry would repeat the committed writes.
- *
- * <p>This map is needed if several records shared the transaction. After that transaction has failed, the consumer calls {@link #run} for each of the records individually. Each of those calls removes the record's entry, and throws the stored failure instead of calling the handler again.
+   * The failures of partly committed records, by inbox ID. A record is partly committed if one of
+   * the handler's own SQL statements has committed the transaction too early, as DDL does on MySQL.
+   * Such a record must be dead-lettered without a retry, because a retry would repeat the committed
+   * writes.
+   *
+   * <p>This map is needed if several records shared the transaction. After that transaction has
+   * failed, the consumer calls {@link #run} for each of the records individually. Each of those
+   * calls removes the record's entry, and throws the stored failure instead of calling the handler
+   * again.
    */
   private final Map<UUID, HandlerFailure> partlyCommitted = new HashMap<>();
 
@@ -78,7 +84,9 @@ final class HandlerTransactions {
   }
 
   /**
-   * Runs the body in a transaction, and commits that transaction. If the application has a {@code MessageContext}, the transaction runs inside that context. The context can select another database for the transaction, such as a tenant's database.
+   * Runs the body in a transaction, and commits that transaction. If the application has a {@code
+   * MessageContext}, the transaction runs inside that context. The context can select another
+   * database for the transaction, such as a tenant's database.
    *
    * @throws HandlerFailure if the records have caused a failure, and have not been applied
    * @throws InboxConsumerException if the failure would affect every record, so that the consumer
@@ -97,7 +105,10 @@ final class HandlerTransactions {
         unusable = e.getCause();
       }
     }
-    // The database that the context selected is unusable. To find out whether every record would fail, test the inbox in the consumer's own database by checking for a random ID. If that inbox is unusable too, isRecorded throws an exception that stops the consumer. Otherwise the failure is attributed to this record alone.
+    // The database that the context selected is unusable. To find out whether every record would
+    // fail, test the inbox in the consumer's own database by checking for a random ID. If that
+    // inbox is unusable too, isRecorded throws an exception that stops the consumer. Otherwise the
+    // failure is attributed to this record alone.
     isRecorded(List.of(UUID.randomUUID()));
     LOG.log(
         Level.WARNING,

@@ -10,11 +10,18 @@ import org.outboxconnect.client.consumer.internal.Restored;
 import org.outboxconnect.client.consumer.internal.Settings;
 
 /**
- * Checks that a restore of the database has not undone records that were applied ahead of earlier records of their partition.
+ * Checks that a restore of the database has not undone records that were applied ahead of earlier
+ * records of their partition.
  *
- * <p>The table {@code inbox_progress} stores the offset up to which each partition is finished. Suppose that the consumer processes keys in parallel, and applies record 11 while record 10 is unfinished. The stored offset cannot advance past record 10, so the table does not show whether a restore has undone record 11. This class therefore checks that the inbox still has the row of record 11.
+ * <p>The table {@code inbox_progress} stores the offset up to which each partition is finished.
+ * Suppose that the consumer processes keys in parallel, and applies record 11 while record 10 is
+ * unfinished. The stored offset cannot advance past record 10, so the table does not show whether a
+ * restore has undone record 11. This class therefore checks that the inbox still has the row of
+ * record 11.
  *
- * <p>The check inserts the records' IDs into the inbox again. If an ID turns out to be new, its row was lost, and the transaction is rolled back. The check does not use a SELECT, because a SELECT would make the transaction take its snapshot before the application's handler runs. At
+ * <p>The check inserts the records' IDs into the inbox again. If an ID turns out to be new, its row
+ * was lost, and the transaction is rolled back. The check does not use a SELECT, because a SELECT
+ * would make the transaction take its snapshot before the application's handler runs. At
  * SERIALIZABLE, a SELECT would also conflict with the inserts for other keys, which run in
  * parallel.
  */
@@ -34,9 +41,13 @@ record InboxRows(Settings settings, ConsumerDatabase database) {
   }
 
   /**
-   * Checks each row in a transaction of its own, inside the {@code MessageContext} of its record. The application's {@code MessageContext} may select a tenant's database for a record, and the record's inbox row is then in that database.
+   * Checks each row in a transaction of its own, inside the {@code MessageContext} of its record.
+   * The application's {@code MessageContext} may select a tenant's database for a record, and the
+   * record's inbox row is then in that database.
    *
-   * @throws Restored if a row is missing, or if the row's database cannot be used. The consumer then processes the record again. If the database still cannot be used, that counts as a failed attempt to apply the record
+   * @throws Restored if a row is missing, or if the row's database cannot be used. The consumer
+   *     then processes the record again. If the database still cannot be used, that counts as a
+   *     failed attempt to apply the record
    */
   @SuppressWarnings(
       "try") // The try block does not use the scope variable, which exists only to be closed.

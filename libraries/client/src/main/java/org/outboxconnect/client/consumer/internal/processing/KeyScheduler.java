@@ -22,14 +22,24 @@ import org.outboxconnect.client.consumer.internal.processing.PartitionWindow.Ent
  * records of different keys in parallel. It has no threads, clock or I/O, so that a simulation can
  * test it. Not thread-safe.
  *
- * <p>The table {@code inbox_progress} stores the offset up to which each partition is finished. The table has <em>passed</em> a record when the partition's offset in the table is beyond that record. A <em>checkpoint</em> is an offset that the table is known to have reached.
+ * <p>The table {@code inbox_progress} stores the offset up to which each partition is finished. The
+ * table has <em>passed</em> a record when the partition's offset in the table is beyond that
+ * record. A <em>checkpoint</em> is an offset that the table is known to have reached.
  *
- * <p>To <em>run</em> a record means to process it with the application's handler. A record has a limited number of <em>attempts</em> before it becomes a dead letter. A record runs in one of two ways:
+ * <p>To <em>run</em> a record means to process it with the application's handler. A record has a
+ * limited number of <em>attempts</em> before it becomes a dead letter. A record runs in one of two
+ * ways:
  *
  * <ul>
- *   <li><em>Ahead</em>, as soon as the earlier records of its key have finished. Earlier records of other keys may still be unfinished. The record's transaction adds an inbox row, but does not advance {@code inbox_progress}. A failure blocks the later records of the same key, and does not count as an attempt. The failed record can be retried ahead, so that it need not wait for the records of other keys.
- *   <li>In a <em>turn</em>, once {@code inbox_progress} has passed all earlier records of its partition. A turn counts the record's attempts, and can make the record a dead letter. A turn that finishes its record also advances {@code inbox_progress}. Only one
- *       turn runs at a time.
+ *   <li><em>Ahead</em>, as soon as the earlier records of its key have finished. Earlier records of
+ *       other keys may still be unfinished. The record's transaction adds an inbox row, but does
+ *       not advance {@code inbox_progress}. A failure blocks the later records of the same key, and
+ *       does not count as an attempt. The failed record can be retried ahead, so that it need not
+ *       wait for the records of other keys.
+ *   <li>In a <em>turn</em>, once {@code inbox_progress} has passed all earlier records of its
+ *       partition. A turn counts the record's attempts, and can make the record a dead letter. A
+ *       turn that finishes its record also advances {@code inbox_progress}. Only one turn runs at a
+ *       time.
  * </ul>
  *
  * @param <R> the type of the records, whose content the scheduler never inspects
@@ -88,8 +98,11 @@ final class KeyScheduler<R> {
 
   /**
    * A record that may run now. The {@code predecessors} are earlier records of the same key.
- *
- * <p>A restore of the database can undo the work of earlier records. To detect that, the record's transaction checks that {@code inbox_progress} is still at or beyond the offset {@code checkpoint}, and that the inbox still has the rows of the {@code predecessors}. The transaction may commit the handler's changes only if both checks succeed.
+   *
+   * <p>A restore of the database can undo the work of earlier records. To detect that, the record's
+   * transaction checks that {@code inbox_progress} is still at or beyond the offset {@code
+   * checkpoint}, and that the inbox still has the rows of the {@code predecessors}. The transaction
+   * may commit the handler's changes only if both checks succeed.
    */
   record Task<R>(
       PartitionWindow<R> window, Entry<R> entry, Mode mode, long checkpoint, List<R> predecessors) {
@@ -105,7 +118,9 @@ final class KeyScheduler<R> {
 
   /**
    * A sequence of {@code count} finished records of one partition, which {@code inbox_progress} may
-   * pass by advancing to the offset {@code end}. The caller may advance the table only if the table's offset is still at or beyond {@code checkpoint}, and the inbox still has a row for each record in {@code rows}. As for a {@link Task}, these checks detect a restore of the database.
+   * pass by advancing to the offset {@code end}. The caller may advance the table only if the
+   * table's offset is still at or beyond {@code checkpoint}, and the inbox still has a row for each
+   * record in {@code rows}. As for a {@link Task}, these checks detect a restore of the database.
    */
   record Pass<R>(PartitionWindow<R> window, int count, long end, long checkpoint, List<R> rows) {
 
@@ -121,7 +136,11 @@ final class KeyScheduler<R> {
    * @param position the next offset to read
    * @param interruptedTo the end of the range of offsets that were being processed during a crash,
    *     or 0 if there is no such range
-   * @param countedTo the offset after the last record whose attempts must be counted in advance, or 0 if there is no such record. This applies to unfinished records that were being processed during a crash, and to a record that waits for its next attempt. The consumer that gets the partition next counts each attempt of these records before it calls the handler, so that an attempt counts even if it crashes the process
+   * @param countedTo the offset after the last record whose attempts must be counted in advance, or
+   *     0 if there is no such record. This applies to unfinished records that were being processed
+   *     during a crash, and to a record that waits for its next attempt. The consumer that gets the
+   *     partition next counts each attempt of these records before it calls the handler, so that an
+   *     attempt counts even if it crashes the process
    */
   record Standing(
       long committable, long checkpoint, long position, long interruptedTo, long countedTo) {}
@@ -216,8 +235,9 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Whether a partition should be read. A partition stays paused until a tenth of its share of the {@link
-   * Limit} is free, because polled records that do not fit into the share have to be fetched again.
+   * Whether a partition should be read. A partition stays paused until a tenth of its share of the
+   * {@link Limit} is free, because polled records that do not fit into the share have to be fetched
+   * again.
    */
   boolean wantsRecords(TopicPartition partition) {
     PartitionWindow<R> window = windows.get(partition);
@@ -243,7 +263,10 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Whether all partitions together have reached the {@link Limit}. That can happen before every partition has used its share. Suppose that a partition fills its share and gets stuck, and that more partitions are then assigned. Each share shrinks, but the stuck partition still holds all its records.
+   * Whether all partitions together have reached the {@link Limit}. That can happen before every
+   * partition has used its share. Suppose that a partition fills its share and gets stuck, and that
+   * more partitions are then assigned. Each share shrinks, but the stuck partition still holds all
+   * its records.
    */
   private boolean isOverdrawn() {
     long records = 0;
@@ -346,9 +369,12 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Starts a redrive if no turn is running and a thread is free. The redrive counts as a turn, so no record gets a turn, or becomes a dead letter, until the redrive ends.
- *
- * <p>This matters if a dead letter blocks its key, because the later records of that key then become dead letters too. If turns continued during the redrive, a busy key would get new dead letters as fast as the redrive applies the old ones.
+   * Starts a redrive if no turn is running and a thread is free. The redrive counts as a turn, so
+   * no record gets a turn, or becomes a dead letter, until the redrive ends.
+   *
+   * <p>This matters if a dead letter blocks its key, because the later records of that key then
+   * become dead letters too. If turns continued during the redrive, a busy key would get new dead
+   * letters as fast as the redrive applies the old ones.
    */
   boolean startRedrive() {
     if (isTurnTaken || running >= threads) {
@@ -378,7 +404,10 @@ final class KeyScheduler<R> {
     task.window.finish(task.entry, outcome);
   }
 
-  /** Ends a task that ran ahead, and has failed. The record waits for its turn, and the later records of its key wait behind it. */
+  /**
+   * Ends a task that ran ahead, and has failed. The record waits for its turn, and the later
+   * records of its key wait behind it.
+   */
   void failed(Task<R> task, long now) {
     releaseFailed(task.mode, now);
     task.window.block(task.entry);
@@ -438,7 +467,9 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Returns the finished records that {@code inbox_progress} may pass now. Each call returns the same records again until they are reported with {@link #passed}. The caller must therefore finish processing one returned list before it processes the result of another call.
+   * Returns the finished records that {@code inbox_progress} may pass now. Each call returns the
+   * same records again until they are reported with {@link #passed}. The caller must therefore
+   * finish processing one returned list before it processes the result of another call.
    */
   List<Pass<R>> passes() {
     List<Pass<R>> passes = new ArrayList<>();

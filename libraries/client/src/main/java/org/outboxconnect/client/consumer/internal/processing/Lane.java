@@ -17,11 +17,24 @@ import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
 
 /**
- * Holds the objects that one thread needs to run the tasks of a {@link KeyScheduler}. The scheduler lets a consumer process the records of different keys in parallel. A lane runs one task at a time, and each task processes one record.
+ * Holds the objects that one thread needs to run the tasks of a {@link KeyScheduler}. The scheduler
+ * lets a consumer process the records of different keys in parallel. A lane runs one task at a
+ * time, and each task processes one record.
  *
- * <p>A record runs in one of two ways. Either it runs <em>ahead</em>, while earlier records of its partition may still be unfinished, or it runs in its <em>turn</em>, after all those records have finished. The table {@code inbox_progress} stores the offset up to which each partition is finished.
+ * <p>A record runs in one of two ways. Either it runs <em>ahead</em>, while earlier records of its
+ * partition may still be unfinished, or it runs in its <em>turn</em>, after all those records have
+ * finished. The table {@code inbox_progress} stores the offset up to which each partition is
+ * finished.
  *
- * <p>A restore of the database can undo the work of earlier records. To detect a restore, the lane checks two things that each task names: <ul> <li>The task's <em>checkpoint</em> is an offset that {@code inbox_progress} has already reached. The table must still be at or beyond that offset. <li>The task's <em>predecessors</em> are earlier records of the same key. The inbox must still have their rows. </ul>
+ * <p>A restore of the database can undo the work of earlier records. To detect a restore, the lane
+ * checks two things that each task names:
+ *
+ * <ul>
+ *   <li>The task's <em>checkpoint</em> is an offset that {@code inbox_progress} has already
+ *       reached. The table must still be at or beyond that offset.
+ *   <li>The task's <em>predecessors</em> are earlier records of the same key. The inbox must still
+ *       have their rows.
+ * </ul>
  *
  * <p>Other threads may use only {@link #stop}, {@link #database} and {@link #thread}.
  */
@@ -62,7 +75,11 @@ final class Lane {
   KeyScheduler.Outcome runAhead(Task<Pending> task) throws HandlerFailure {
     stop.check();
     if (shared.settings().context() != null) {
-      // The application's MessageContext may direct the record's transaction to a tenant's database. That transaction checks the checkpoint only if it runs in the consumer's own database, which it recognizes by the consumer's row in inbox_progress. A restore can undo that row. The transaction would then mistake the restored database for a tenant's, and skip the check. So check the checkpoint beforehand, in a separate transaction.
+      // The application's MessageContext may direct the record's transaction to a tenant's
+      // database. That transaction checks the checkpoint only if it runs in the consumer's own
+      // database, which it recognizes by the consumer's row in inbox_progress. A restore can undo
+      // that row. The transaction would then mistake the restored database for a tenant's, and skip
+      // the check. So check the checkpoint beforehand, in a separate transaction.
       database.execute(tables -> requireCheckpoint(tables, task));
     }
     try {
@@ -115,7 +132,12 @@ final class Lane {
     }
 
     /**
-     * Checks the inbox rows of the predecessors that have the same ID as this record. The IDs are the same if this record is a duplicate of a predecessor, or if an operator has had the predecessor sent again with {@code outboxctl replay}. Suppose that a restore has removed the row of such a predecessor. This record's own insert into the inbox would recreate the row, and a later check would find nothing missing. These rows are therefore checked before the insert.
+     * Checks the inbox rows of the predecessors that have the same ID as this record. The IDs are
+     * the same if this record is a duplicate of a predecessor, or if an operator has had the
+     * predecessor sent again with {@code outboxctl replay}. Suppose that a restore has removed the
+     * row of such a predecessor. This record's own insert into the inbox would recreate the row,
+     * and a later check would find nothing missing. These rows are therefore checked before the
+     * insert.
      */
     @Override
     public void checkBeforeInsert(Connection connection) throws SQLException {

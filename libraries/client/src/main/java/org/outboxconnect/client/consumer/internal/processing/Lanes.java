@@ -26,14 +26,19 @@ import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Task;
 
 /**
  * Runs the tasks of a {@link KeyScheduler} on a pool of threads, and reports their results to that
- * scheduler. The scheduler lets a consumer process the records of different keys in parallel, and each of its tasks processes one record. Each running task uses one {@link Lane}, which holds the objects that its thread needs.
+ * scheduler. The scheduler lets a consumer process the records of different keys in parallel, and
+ * each of its tasks processes one record. Each running task uses one {@link Lane}, which holds the
+ * objects that its thread needs.
  *
- * <p>A record runs in one of two ways. It runs <em>ahead</em> while earlier records of its partition may be unfinished. It runs in its <em>turn</em> when they have all finished. Only a turn stores a record's failed attempts in the database, and only a turn can create a dead letter. A record that has failed ahead therefore gets a turn later, unless a retry ahead succeeds first.
+ * <p>A record runs in one of two ways. It runs <em>ahead</em> while earlier records of its
+ * partition may be unfinished. It runs in its <em>turn</em> when they have all finished. Only a
+ * turn stores a record's failed attempts in the database, and only a turn can create a dead letter.
+ * A record that has failed ahead therefore gets a turn later, unless a retry ahead succeeds first.
  *
- * <p>This class also runs redrives, which process dead letters again. Only one turn or redrive runs at a time.
+ * <p>This class also runs redrives, which process dead letters again. Only one turn or redrive runs
+ * at a time.
  *
- * <p>Thread-safe:
- * this object's lock guards the scheduler, and is never held during I/O.
+ * <p>Thread-safe: this object's lock guards the scheduler, and is never held during I/O.
  */
 final class Lanes {
 
@@ -216,7 +221,9 @@ final class Lanes {
       idle.push(lane);
     }
     if (failure instanceof Restored) {
-      // The task has found that the database has lost transactions. Record that, so that the consumer reads its partitions again. That is unnecessary if the lane was asked to stop, because the task's partition is then read again anyway.
+      // The task has found that the database has lost transactions. Record that, so that the
+      // consumer reads its partitions again. That is unnecessary if the lane was asked to stop,
+      // because the task's partition is then read again anyway.
       isRestored |= !lane.stop.isRequested();
     } else if (failure != null && !(failure instanceof Stopped) && fatal == null) {
       fatal = failure;
@@ -231,7 +238,10 @@ final class Lanes {
     try {
       KeyScheduler.Outcome outcome = lane.runAhead(task);
       return () -> {
-        // Report the success to the class Outages, which tracks how long each partition has waited for a service that the handler needs. Among a partition's unfinished records, only the one with the lowest offset can start such a wait. So only the success of that record ends the wait.
+        // Report the success to the class Outages, which tracks how long each partition has waited
+        // for a service that the handler needs. Among a partition's unfinished records, only the
+        // one with the lowest offset can start such a wait. So only the success of that record ends
+        // the wait.
         if (outcome != KeyScheduler.Outcome.FILTERED && scheduler.isLowestUnfinished(task)) {
           shared.outages().succeeded(List.of(pending.readable()));
         }
@@ -244,7 +254,10 @@ final class Lanes {
 
   private Runnable afterFailure(Task<Pending> task, HandlerFailure failure) {
     Pending pending = task.record();
-    // The record has failed while it ran ahead. The failure must be logged, and the application's failure policy must decide whether to retry. If all earlier records of the partition have finished (isLowest), the record's turn comes next, and the code of that turn takes both steps. Any other record has to wait for its turn, so this method takes both steps itself.
+    // The record has failed while it ran ahead. The failure must be logged, and the application's
+    // failure policy must decide whether to retry. If all earlier records of the partition have
+    // finished (isLowest), the record's turn comes next, and the code of that turn takes both
+    // steps. Any other record has to wait for its turn, so this method takes both steps itself.
     boolean isLowest = ask(current -> current.isLowestUnfinished(task));
     Optional<Duration> backoff =
         isLowest ? Optional.empty() : failuresAhead.backoff(pending, failure);
@@ -252,7 +265,12 @@ final class Lanes {
       failuresAhead.log(pending.record, failure);
     }
     return () -> {
-      // Decide whether to pass the failure on to the record's turn. A turn that finds pending.failure set counts that failure as an attempt, instead of calling the handler. Pass the failure on if the turn comes next. If the turn comes later, the cause of the failure may be gone by then, so let the turn call the handler again. The exception is a handler that has committed part of its transaction. Always pass such a failure on, because calling the handler again would repeat the committed part.
+      // Decide whether to pass the failure on to the record's turn. A turn that finds
+      // pending.failure set counts that failure as an attempt, instead of calling the handler. Pass
+      // the failure on if the turn comes next. If the turn comes later, the cause of the failure
+      // may be gone by then, so let the turn call the handler again. The exception is a handler
+      // that has committed part of its transaction. Always pass such a failure on, because calling
+      // the handler again would repeat the committed part.
       if (isLowest || failure.isPartlyCommitted()) {
         pending.failure = failure;
       }

@@ -22,11 +22,17 @@ import org.outboxconnect.client.consumer.internal.Settings;
 /**
  * Tracks the partitions whose handler waits for a dependency, such as a service that is down. An
  * outage begins with the first failure for which the application's failure policy chooses {@link
- * FailureAction#WAIT}. It ends when the handler next succeeds in that partition. During the outage, the failed record is retried without using up its limited attempts.
+ * FailureAction#WAIT}. It ends when the handler next succeeds in that partition. During the outage,
+ * the failed record is retried without using up its limited attempts.
  *
- * <p>The consumer's setting {@code maxWait} limits how long a partition waits. Once an outage has lasted that long, further failures count as attempts, so the record is eventually dead-lettered if it keeps failing.
+ * <p>The consumer's setting {@code maxWait} limits how long a partition waits. Once an outage has
+ * lasted that long, further failures count as attempts, so the record is eventually dead-lettered
+ * if it keeps failing.
  *
- * <p>No record is delayed by {@code maxWait} twice. Suppose that record A waits for the whole {@code maxWait}, while record B is already in the partition behind A. The handler then succeeds, which ends the outage. If B fails afterwards, B does not wait, because the outage of A has already delayed it. The failures of B count as attempts from the start.
+ * <p>No record is delayed by {@code maxWait} twice. Suppose that record A waits for the whole
+ * {@code maxWait}, while record B is already in the partition behind A. The handler then succeeds,
+ * which ends the outage. If B fails afterwards, B does not wait, because the outage of A has
+ * already delayed it. The failures of B count as attempts from the start.
  *
  * <p>Thread-safe.
  */

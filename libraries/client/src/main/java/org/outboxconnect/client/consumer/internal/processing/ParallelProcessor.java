@@ -30,11 +30,25 @@ import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
 import org.outboxconnect.client.consumer.internal.tables.ProgressTable.Progress;
 
 /**
- * Processes the keys of each partition in parallel. The {@link KeyScheduler} decides which records may run, and the thread pool in {@link Lanes} calls the application's handler for them. A partition is <em>open</em> once the scheduler tracks it.
+ * Processes the keys of each partition in parallel. The {@link KeyScheduler} decides which records
+ * may run, and the thread pool in {@link Lanes} calls the application's handler for them. A
+ * partition is <em>open</em> once the scheduler tracks it.
  *
- * <p>The table {@code inbox_progress} stores the offset up to which each partition is finished. {@link #process} does not call the handler. It only advances that offset over the finished records of earlier batches, and adds the new batch's records to the scheduler.
+ * <p>The table {@code inbox_progress} stores the offset up to which each partition is finished.
+ * {@link #process} does not call the handler. It only advances that offset over the finished
+ * records of earlier batches, and adds the new batch's records to the scheduler.
  *
- * <p>The table also reveals two kinds of failure: <ul> <li>A restore or a failover of the database can undo finished records. A partition's <em>checkpoint</em> is an offset that the table is known to have reached. If the table is later below the checkpoint, the database has lost transactions. {@link Restored} is then thrown, and the consumer reads the records again. <li>The consumer's process can crash. A partition's <em>in-flight mark</em> is the range of offsets that are being processed. It is stored in the table, and an orderly stop removes it. If the next process finds such a mark, it knows that the previous process crashed. </ul>
+ * <p>The table also reveals two kinds of failure:
+ *
+ * <ul>
+ *   <li>A restore or a failover of the database can undo finished records. A partition's
+ *       <em>checkpoint</em> is an offset that the table is known to have reached. If the table is
+ *       later below the checkpoint, the database has lost transactions. {@link Restored} is then
+ *       thrown, and the consumer reads the records again.
+ *   <li>The consumer's process can crash. A partition's <em>in-flight mark</em> is the range of
+ *       offsets that are being processed. It is stored in the table, and an orderly stop removes
+ *       it. If the next process finds such a mark, it knows that the previous process crashed.
+ * </ul>
  */
 final class ParallelProcessor implements Processor {
 
@@ -123,7 +137,12 @@ final class ParallelProcessor implements Processor {
           rows.require(tables.connection(), own);
           tables.progress().finish(ends, partition -> checkpoints.getOrDefault(partition, 0L));
         });
-    // The application's MessageContext can put inbox rows into a tenant's database. The transaction above runs in the consumer's own database, so it cannot check that those rows still exist. They are checked here instead, after inbox_progress has advanced. That is safe if the two databases share a server. Suppose that a failover undoes one of the rows after this check. The advance of inbox_progress was committed later than that row, so the failover undoes the advance too. The table is then below the new checkpoint, which reveals the loss.
+    // The application's MessageContext can put inbox rows into a tenant's database. The transaction
+    // above runs in the consumer's own database, so it cannot check that those rows still exist.
+    // They are checked here instead, after inbox_progress has advanced. That is safe if the two
+    // databases share a server. Suppose that a failover undoes one of the rows after this check.
+    // The advance of inbox_progress was committed later than that row, so the failover undoes the
+    // advance too. The table is then below the new checkpoint, which reveals the loss.
     rows.requireInContexts(ofTenants);
     lanes.change(scheduler -> passes.forEach(scheduler::passed));
     return true;
@@ -197,7 +216,13 @@ final class ParallelProcessor implements Processor {
       Tables tables, Batch batch, List<Received> records, Map<TopicPartition, Standing> open)
       throws SQLException {
     Map<TopicPartition, Range> ranges = batch.assignedRanges();
-    // Begun.begin reports a crash if a partition's range of polled offsets overlaps its stored in-flight mark. The ranges need two adjustments for that test. First, the mark of an open partition was written by this process, so it does not indicate a crash. An open partition therefore gets an empty range. Second, the poll of a partition that is not open yet begins at the offset that was committed to Kafka. That offset is committed only after inbox_progress has advanced, so the poll can lie far before the mark of a crashed process. To reach the mark, the range is extended by READ_AHEAD, the most records that a consumer holds in memory.
+    // Begun.begin reports a crash if a partition's range of polled offsets overlaps its stored
+    // in-flight mark. The ranges need two adjustments for that test. First, the mark of an open
+    // partition was written by this process, so it does not indicate a crash. An open partition
+    // therefore gets an empty range. Second, the poll of a partition that is not open yet begins at
+    // the offset that was committed to Kafka. That offset is committed only after inbox_progress
+    // has advanced, so the poll can lie far before the mark of a crashed process. To reach the
+    // mark, the range is extended by READ_AHEAD, the most records that a consumer holds in memory.
     ranges.replaceAll(
         (partition, range) ->
             open.containsKey(partition) || range.first() == range.end()
@@ -276,7 +301,12 @@ final class ParallelProcessor implements Processor {
   }
 
   /**
-   * Removes the in-flight marks, so that an orderly stop does not look like a crash. <p>A mark is kept for two kinds of record: those that were in flight during an earlier crash and are still unfinished, and a record that is waiting for its next attempt. Because of the mark, the partition's next consumer counts each attempt of these records before it calls the handler. An attempt then counts towards the record's limit even if it crashes the process.
+   * Removes the in-flight marks, so that an orderly stop does not look like a crash.
+   *
+   * <p>A mark is kept for two kinds of record: those that were in flight during an earlier crash
+   * and are still unfinished, and a record that is waiting for its next attempt. Because of the
+   * mark, the partition's next consumer counts each attempt of these records before it calls the
+   * handler. An attempt then counts towards the record's limit even if it crashes the process.
    */
   private void unmark(Map<TopicPartition, Standing> standings) {
     Map<TopicPartition, Long> counted = new HashMap<>();
@@ -309,7 +339,8 @@ final class ParallelProcessor implements Processor {
 
   @Override
   public void handOver(Batch batch, Collection<TopicPartition> partitions, long deadline) {
-    // drain() has already stopped the pool's work on these partitions. Stop it again, because the previous batch can have started a redrive since then.
+    // drain() has already stopped the pool's work on these partitions. Stop it again, because the
+    // previous batch can have started a redrive since then.
     lanes.stop(partitions);
     lanes.awaitIdle(partitions, deadline);
     try {

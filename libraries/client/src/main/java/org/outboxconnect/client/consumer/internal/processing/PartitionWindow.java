@@ -23,11 +23,23 @@ import org.outboxconnect.client.consumer.internal.Range;
  * table {@code inbox_progress}. This class is the part of {@link KeyScheduler} that keeps the order
  * of each key. Not thread-safe.
  *
- * <p>The table stores one offset for each partition. The table has <em>passed</em> a record when the stored offset is beyond the record's offset. A finished record stays in this window until the table has passed it. The <em>lowest</em> of several records is the one with the lowest offset.
+ * <p>The table stores one offset for each partition. The table has <em>passed</em> a record when
+ * the stored offset is beyond the record's offset. A finished record stays in this window until the
+ * table has passed it. The <em>lowest</em> of several records is the one with the lowest offset.
  *
- * <p>To <em>run</em> a record means to process it in a transaction. A record runs in one of two ways: <ul> <li><em>Ahead</em>, as soon as the earlier records of its key have finished. Earlier records of other keys may still be unfinished. If the record fails, the failure does not count as one of the record's limited attempts. <li>In its <em>turn</em>, once the table has passed all earlier records of the partition. Only a turn counts attempts, and only a turn can dead-letter the record. </ul>
+ * <p>To <em>run</em> a record means to process it in a transaction. A record runs in one of two
+ * ways:
  *
- * <p>A record normally runs ahead. It needs a turn if, for example, it has failed while running ahead, or its key has a dead letter.
+ * <ul>
+ *   <li><em>Ahead</em>, as soon as the earlier records of its key have finished. Earlier records of
+ *       other keys may still be unfinished. If the record fails, the failure does not count as one
+ *       of the record's limited attempts.
+ *   <li>In its <em>turn</em>, once the table has passed all earlier records of the partition. Only
+ *       a turn counts attempts, and only a turn can dead-letter the record.
+ * </ul>
+ *
+ * <p>A record normally runs ahead. It needs a turn if, for example, it has failed while running
+ * ahead, or its key has a dead letter.
  *
  * @param <R> the type of the records, whose content this class never inspects
  */
@@ -73,9 +85,14 @@ final class PartitionWindow<R> {
     final Deque<Entry<R>> unfinished = new ArrayDeque<>();
 
     /**
-     * The key's last applied record in this window, and the later records of the key that were skipped as duplicates. The transaction of the key's next record checks that the inbox still has a row for each of these records. If a row is missing, a restore of the database has undone earlier work, and the next record must not commit.
- *
- * <p>It would not be enough to check only the most recent record. Suppose that the key's records are A, B and a duplicate of A, and that a restore undoes only B. The inbox still has the row of A, so a check of the duplicate alone would not notice that B is missing.
+     * The key's last applied record in this window, and the later records of the key that were
+     * skipped as duplicates. The transaction of the key's next record checks that the inbox still
+     * has a row for each of these records. If a row is missing, a restore of the database has
+     * undone earlier work, and the next record must not commit.
+     *
+     * <p>It would not be enough to check only the most recent record. Suppose that the key's
+     * records are A, B and a duplicate of A, and that a restore undoes only B. The inbox still has
+     * the row of A, so a check of the duplicate alone would not notice that B is missing.
      */
     final Deque<R> predecessors = new ArrayDeque<>();
   }
@@ -96,7 +113,8 @@ final class PartitionWindow<R> {
       new PriorityQueue<>(Comparator.comparingLong(e -> e.offset));
 
   /**
-   * The records that have failed while running ahead and may run ahead again, in the order in which their retries are due.
+   * The records that have failed while running ahead and may run ahead again, in the order in which
+   * their retries are due.
    */
   private final NavigableSet<Entry<R>> retries =
       new TreeSet<>(
@@ -106,12 +124,17 @@ final class PartitionWindow<R> {
   private final Map<@Nullable String, Key<R>> keys = new HashMap<>();
 
   /**
-   * The keys for which a dead letter has been created since {@link #beginLookup}. A newly polled record needs a turn if its key has a dead letter. To find such keys, the consumer calls {@code beginLookup} and then queries the database. The query can miss a dead letter that is created in the meantime, so {@link #add} also checks this set.
+   * The keys for which a dead letter has been created since {@link #beginLookup}. A newly polled
+   * record needs a turn if its key has a dead letter. To find such keys, the consumer calls {@code
+   * beginLookup} and then queries the database. The query can miss a dead letter that is created in
+   * the meantime, so {@link #add} also checks this set.
    */
   private final Set<@Nullable String> newlyParkedKeys = new HashSet<>();
 
   /**
-   * The offsets of the <em>interrupted</em> records, which may have been running when a consumer's process crashed. One of these records may have caused the crash. They therefore run one at a time, each in its turn, so that another crash can be attributed to one record.
+   * The offsets of the <em>interrupted</em> records, which may have been running when a consumer's
+   * process crashed. One of these records may have caused the crash. They therefore run one at a
+   * time, each in its turn, so that another crash can be attributed to one record.
    */
   private Range interrupted;
 
@@ -180,9 +203,12 @@ final class PartitionWindow<R> {
   }
 
   /**
-   * Returns an offset for the consumer that gets this partition next. For the records below this offset, that consumer has to count each attempt before it calls the handler, so that a crash counts as an attempt too.
- *
- * <p>The offset covers the unfinished interrupted records. It also covers the lowest unfinished record, if that record has already used an attempt. Returns 0 if neither case applies.
+   * Returns an offset for the consumer that gets this partition next. For the records below this
+   * offset, that consumer has to count each attempt before it calls the handler, so that a crash
+   * counts as an attempt too.
+   *
+   * <p>The offset covers the unfinished interrupted records. It also covers the lowest unfinished
+   * record, if that record has already used an attempt. Returns 0 if neither case applies.
    */
   long countedTo() {
     Entry<R> lowest = rest.peekFirst();
@@ -298,7 +324,9 @@ final class PartitionWindow<R> {
     Key<R> key = keyOf(entry);
     if (holdsKey) {
       newlyParkedKeys.add(entry.key);
-      // Mark only the key's next record as needing a turn, because the key's other records wait behind that record anyway. If that record becomes a dead letter too, this method then marks the record after it.
+      // Mark only the key's next record as needing a turn, because the key's other records wait
+      // behind that record anyway. If that record becomes a dead letter too, this method then marks
+      // the record after it.
       key.unfinished.stream().skip(1).findFirst().ifPresent(next -> next.state = State.NEEDS_TURN);
     }
     finish(entry, key);
@@ -335,7 +363,8 @@ final class PartitionWindow<R> {
     entry.dueAt = dueAt;
     entry.hasAttempts |= hasAttempts;
     if (entry.offset + 1 >= interrupted.end()) {
-      // If there were interrupted records, the last one has run, and has failed without crashing the process. The records therefore do not have to run one at a time any more.
+      // If there were interrupted records, the last one has run, and has failed without crashing
+      // the process. The records therefore do not have to run one at a time any more.
       interrupted = NO_INTERRUPTION;
     }
   }

@@ -9,8 +9,10 @@ import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Stopped;
 
 /**
- * Tracks the partitions that are paused while a failed record waits for its retry. The failed record is the first unfinished record of its partition. The consumer pauses that partition instead of sleeping during the backoff, because a
- * sleep would make the other partitions wait too. Thread-safe.
+ * Tracks the partitions that are paused while a failed record waits for its retry. The failed
+ * record is the first unfinished record of its partition. The consumer pauses that partition
+ * instead of sleeping during the backoff, because a sleep would make the other partitions wait too.
+ * Thread-safe.
  */
 final class Pauses {
 
@@ -27,7 +29,8 @@ final class Pauses {
    * Pauses the record's partition, and returns the exception that the caller throws to stop
    * processing the record.
    *
-   * @param hasAttempts whether the failure counts toward the record's limit of attempts; false if the record waits for an outage to end
+   * @param hasAttempts whether the failure counts toward the record's limit of attempts; false if
+   *     the record waits for an outage to end
    */
   Postponed postpone(Received record, Duration backoff, boolean hasAttempts) {
     pauses.put(

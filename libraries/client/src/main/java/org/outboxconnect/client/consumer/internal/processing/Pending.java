@@ -8,14 +8,20 @@ import org.outboxconnect.client.consumer.internal.Received;
  * The fields need no synchronization, because the object moves from one thread to the next only
  * under the lock that guards the scheduler.
  *
- * <p>The scheduler processes the records of different keys in parallel. A record runs either <em>ahead</em>, while earlier records of its partition may be unfinished, or in its <em>turn</em>, when they have all finished. A record gets a limited number of <em>attempts</em> before it becomes a dead letter. Only a turn counts attempts in the database, and only a turn can create a dead letter.
+ * <p>The scheduler processes the records of different keys in parallel. A record runs either
+ * <em>ahead</em>, while earlier records of its partition may be unfinished, or in its
+ * <em>turn</em>, when they have all finished. A record gets a limited number of <em>attempts</em>
+ * before it becomes a dead letter. Only a turn counts attempts in the database, and only a turn can
+ * create a dead letter.
  */
 final class Pending {
 
   final Received record;
 
   /**
-   * A failure that occurred while the record ran ahead, and that the record's next turn has to deal with; otherwise null. That turn counts the failure as an attempt, instead of calling the handler again.
+   * A failure that occurred while the record ran ahead, and that the record's next turn has to deal
+   * with; otherwise null. That turn counts the failure as an attempt, instead of calling the
+   * handler again.
    */
   @Nullable HandlerFailure failure;
 
@@ -27,7 +33,9 @@ final class Pending {
 
   /**
    * The number of failures in {@link #failuresAhead} for which the application's failure policy
-   * chose {@code RETRY}. It excludes the failures for which the policy chose to wait for a service that is down. When this number reaches the limit on attempts, the record stops running ahead and waits for its turn.
+   * chose {@code RETRY}. It excludes the failures for which the policy chose to wait for a service
+   * that is down. When this number reaches the limit on attempts, the record stops running ahead
+   * and waits for its turn.
    */
   int attemptsAhead;
 

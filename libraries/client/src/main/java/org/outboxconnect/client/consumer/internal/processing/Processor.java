@@ -49,7 +49,8 @@ interface Processor {
   default void resume() {}
 
   /**
-   * Makes the processor start no further records of these partitions, which the consumer is about to give up. Returns true if the caller has to call {@link #handOver} next.
+   * Makes the processor start no further records of these partitions, which the consumer is about
+   * to give up. Returns true if the caller has to call {@link #handOver} next.
    */
   default boolean drain(Collection<TopicPartition> partitions) {
     return false;
@@ -75,7 +76,9 @@ interface Processor {
   default void forget(Collection<TopicPartition> partitions) {}
 
   /**
-   * Returns the processor's lanes. A processor has lanes if it processes the records of different keys in parallel. Each {@link Lane} calls the application's handler on a thread other than the worker's.
+   * Returns the processor's lanes. A processor has lanes if it processes the records of different
+   * keys in parallel. Each {@link Lane} calls the application's handler on a thread other than the
+   * worker's.
    */
   default List<Lane> lanes() {
     return List.of();

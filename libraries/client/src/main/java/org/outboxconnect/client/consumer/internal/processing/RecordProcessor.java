@@ -31,7 +31,10 @@ final class RecordProcessor {
   private static final Logger LOG = System.getLogger(RecordProcessor.class.getName());
 
   /**
-   * The longest backoff for which the processing thread sleeps. For a longer backoff, the record's partition is paused instead, and its records are fetched again afterwards. A sleep delays the other partitions, but up to this limit it delays them less than pausing and fetching again would.
+   * The longest backoff for which the processing thread sleeps. For a longer backoff, the record's
+   * partition is paused instead, and its records are fetched again afterwards. A sleep delays the
+   * other partitions, but up to this limit it delays them less than pausing and fetching again
+   * would.
    */
   private static final Duration MAX_SLEEP = Duration.ofMillis(10);
 
@@ -61,13 +64,18 @@ final class RecordProcessor {
   }
 
   /**
-   * Says when an attempt to apply a record is counted. A record has a limited number of attempts, and the table {@code inbox_attempt} stores how many it has used. An attempt is counted either after the handler has failed, or before the handler runs. Counting beforehand costs an extra transaction, but the attempt then counts even if it crashes the process.
+   * Says when an attempt to apply a record is counted. A record has a limited number of attempts,
+   * and the table {@code inbox_attempt} stores how many it has used. An attempt is counted either
+   * after the handler has failed, or before the handler runs. Counting beforehand costs an extra
+   * transaction, but the attempt then counts even if it crashes the process.
    */
   enum Counting {
     ON_FAILURE,
     BEFORE_ATTEMPT,
     /**
-     * Like {@link #BEFORE_ATTEMPT}, but also counts the last crash as an attempt. This value is used for a record that was the only record in flight when the previous process crashed, because that record may have caused the crash.
+     * Like {@link #BEFORE_ATTEMPT}, but also counts the last crash as an attempt. This value is
+     * used for a record that was the only record in flight when the previous process crashed,
+     * because that record may have caused the crash.
      */
     INCLUDING_LAST_CRASH
   }

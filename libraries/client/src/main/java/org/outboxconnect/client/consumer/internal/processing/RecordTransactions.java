@@ -11,9 +11,15 @@ import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.internal.Backend;
 
-/** Applies polled records in one transaction, and reports the result. Not thread-safe.
+/**
+ * Applies polled records in one transaction, and reports the result. Not thread-safe.
  *
- * <p>The transaction normally runs in the consumer's <i>own database</i>, which also stores the consumer's progress. The application's {@code MessageContext} can select another database or schema for a record, which is called a <i>tenant's database</i> here. The inbox row and the handler's changes are then written to the tenant's database, but the progress stays in the consumer's own database. */
+ * <p>The transaction normally runs in the consumer's <i>own database</i>, which also stores the
+ * consumer's progress. The application's {@code MessageContext} can select another database or
+ * schema for a record, which is called a <i>tenant's database</i> here. The inbox row and the
+ * handler's changes are then written to the tenant's database, but the progress stays in the
+ * consumer's own database.
+ */
 final class RecordTransactions {
 
   private final Shared shared;
@@ -62,7 +68,9 @@ final class RecordTransactions {
    * Applies all of the records or none. The statements in {@code finish}, which store the
    * consumer's progress, run in the same transaction. If the application's {@code MessageContext}
    * has selected a tenant's database, {@code finish} runs afterwards, in a second transaction in
-   * the consumer's own database. If the consumer crashes between the two transactions, its progress is not stored, so the record is redelivered. The tenant's inbox then recognizes the record as a duplicate.
+   * the consumer's own database. If the consumer crashes between the two transactions, its progress
+   * is not stored, so the record is redelivered. The tenant's inbox then recognizes the record as a
+   * duplicate.
    */
   Applied apply(List<Received.WithMessage> records, Guard guard, ConsumerDatabase.Write finish)
       throws HandlerFailure {
@@ -139,7 +147,9 @@ final class RecordTransactions {
       database.clock().handle(connection, records);
     } finally {
       handlerTime = Duration.ofNanos(System.nanoTime() - start);
-      // Clear an interrupt flag that the handler's call has left set, unless the interrupt may come from a shutdown. A shutdown requests the stop before it interrupts the thread. If no stop is requested, the interrupt therefore has another source.
+      // Clear an interrupt flag that the handler's call has left set, unless the interrupt may come
+      // from a shutdown. A shutdown requests the stop before it interrupts the thread. If no stop
+      // is requested, the interrupt therefore has another source.
       if (!stop.isRequested()) {
         Thread.interrupted();
       }

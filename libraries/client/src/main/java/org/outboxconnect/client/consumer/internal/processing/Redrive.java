@@ -27,7 +27,9 @@ import org.outboxconnect.client.internal.Backend;
 
 /**
  * Reads the dead-letter topic, and calls the handler again for the records that still have a row in
- * {@code inbox_parked}. An instance performs one such redrive. The application can start a redrive directly. {@link RequestedRetries} also starts redrives, at an operator's request or on a schedule.
+ * {@code inbox_parked}. An instance performs one such redrive. The application can start a redrive
+ * directly. {@link RequestedRetries} also starts redrives, at an operator's request or on a
+ * schedule.
  */
 public final class Redrive {
 
@@ -129,7 +131,9 @@ public final class Redrive {
     List<Received.WithMessage> rejected = new ArrayList<>();
     List<Received.WithMessage> accepted = unhandled.select(List.of(readable), rejected);
     // Check the record's row in inbox_parked in a separate transaction. If this query ran in the
-    // handler's transaction, that transaction would take its snapshot before the handler runs. At an isolation level that keeps one snapshot, the handler would then not see the changes that were committed in between.
+    // handler's transaction, that transaction would take its snapshot before the handler runs. At
+    // an isolation level that keeps one snapshot, the handler would then not see the changes that
+    // were committed in between.
     if (database.query(tables -> lockIfNext(tables, record)).isEmpty()) {
       return Outcome.SKIPPED;
     }
@@ -177,7 +181,8 @@ public final class Redrive {
   private Outcome effect(Connection connection, List<Received.WithMessage> accepted)
       throws SQLException, HandlerFailure {
     int count = transactions.apply(connection, accepted, Effects.BeforeHandler.NOTHING);
-    // The handler may have turned synchronous_commit off. Make sure that the commit still waits until the transaction is flushed to disk.
+    // The handler may have turned synchronous_commit off. Make sure that the commit still waits
+    // until the transaction is flushed to disk.
     Backend.of(connection).requireDurableCommit();
     return count > 0 ? Outcome.APPLIED : Outcome.DUPLICATE;
   }

@@ -14,7 +14,11 @@ import org.outboxconnect.client.consumer.internal.Stopped;
 
 /**
  * Redrives the dead letters for which an operator has requested a retry. If a schedule is
- * configured, it also redrives all dead letters on that schedule. <p>The redrive normally runs on the {@link Worker}'s thread between batches. When keys are processed in parallel, the redrive runs in the thread pool of {@link Lanes} instead. That class never runs a redrive at the same time as a task that could create a dead letter.
+ * configured, it also redrives all dead letters on that schedule.
+ *
+ * <p>The redrive normally runs on the {@link Worker}'s thread between batches. When keys are
+ * processed in parallel, the redrive runs in the thread pool of {@link Lanes} instead. That class
+ * never runs a redrive at the same time as a task that could create a dead letter.
  *
  * <p>Only {@link #isDue} is thread-safe.
  */

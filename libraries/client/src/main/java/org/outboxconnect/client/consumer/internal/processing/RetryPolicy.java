@@ -47,7 +47,10 @@ record RetryPolicy(int maxAttempts, Backoff backoff) {
   }
 
   /**
-   * Returns how many of a record's attempts a crash uses up, if the consumer was processing only that record when it crashed. The record may have caused the crash, so the result is normally 1. However, the process may also have been killed from outside, so the crash alone must not use up all attempts. The result is therefore 0 if only one attempt is allowed.
+   * Returns how many of a record's attempts a crash uses up, if the consumer was processing only
+   * that record when it crashed. The record may have caused the crash, so the result is normally 1.
+   * However, the process may also have been killed from outside, so the crash alone must not use up
+   * all attempts. The result is therefore 0 if only one attempt is allowed.
    */
   int attemptsForCrash() {
     return Math.min(1, maxAttempts - 1);
@@ -74,9 +77,13 @@ record RetryPolicy(int maxAttempts, Backoff backoff) {
   }
 
   /**
-   * Whether a failure is a <i>break</i>: the connection broke while the handler was running, or the handler exceeded a limit of its database session, such as the number of locks.
- *
- * <p>A database outage can cause a break, so the first few breaks are treated as transient. But while an outage lasts, each retry fails before the handler gets a connection, and that failure is not a break. If the breaks continue, the handler must therefore be their cause, and they count as attempts.
+   * Whether a failure is a <i>break</i>: the connection broke while the handler was running, or the
+   * handler exceeded a limit of its database session, such as the number of locks.
+   *
+   * <p>A database outage can cause a break, so the first few breaks are treated as transient. But
+   * while an outage lasts, each retry fails before the handler gets a connection, and that failure
+   * is not a break. If the breaks continue, the handler must therefore be their cause, and they
+   * count as attempts.
    */
   private static boolean isBreak(Exception failure) {
     return failure instanceof HandlerFailure handler

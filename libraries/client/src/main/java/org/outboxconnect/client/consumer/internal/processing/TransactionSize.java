@@ -34,7 +34,9 @@ final class TransactionSize {
   }
 
   /**
-   * Whether a transaction may call the handler for its new records. A record is new unless it is a duplicate or the filter has rejected it. If the transaction has too many new records, this method reduces the size of the next transaction and returns false. The caller then rolls back.
+   * Whether a transaction may call the handler for its new records. A record is new unless it is a
+   * duplicate or the filter has rejected it. If the transaction has too many new records, this
+   * method reduces the size of the next transaction and returns false. The caller then rolls back.
    */
   boolean allows(int transactionRecords, int newRecords) {
     if (newRecords <= TOLERANCE * calls) {

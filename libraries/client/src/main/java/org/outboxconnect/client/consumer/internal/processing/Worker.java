@@ -17,9 +17,13 @@ import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
 
 /**
  * Runs the thread of an inbox consumer that uses the database and processes one batch at a time. A
- * {@link Batch} holds the records of one poll of Kafka. The methods of this class are called by another thread, the one that polls Kafka.
+ * {@link Batch} holds the records of one poll of Kafka. The methods of this class are called by
+ * another thread, the one that polls Kafka.
  *
- * <p>Normally, the worker's thread calls the application's handler itself. If the records of different keys are processed in parallel, the threads of a pool call the handler instead. Each of those threads works with a {@link Lane}, which holds the objects that it needs to process one record.
+ * <p>Normally, the worker's thread calls the application's handler itself. If the records of
+ * different keys are processed in parallel, the threads of a pool call the handler instead. Each of
+ * those threads works with a {@link Lane}, which holds the objects that it needs to process one
+ * record.
  */
 public final class Worker implements AutoCloseable {
 
@@ -112,15 +116,20 @@ public final class Worker implements AutoCloseable {
     stop.request();
   }
 
-  /** Cancels the SQL statements that the handler is running, and interrupts the threads that run the handler. */
+  /**
+   * Cancels the SQL statements that the handler is running, and interrupts the threads that run the
+   * handler.
+   */
   public void interrupt() {
-    // Cancel the statements before interrupting. An interrupted thread goes on to run cleanup statements, and a later cancellation could cancel one of those instead.
+    // Cancel the statements before interrupting. An interrupted thread goes on to run cleanup
+    // statements, and a later cancellation could cancel one of those instead.
     databases().forEach(ConsumerDatabase::cancel);
     boolean isAnyLaneBusy = false;
     for (Lane lane : processor.lanes()) {
       isAnyLaneBusy |= interrupt(lane.thread);
     }
-    // If a lane is busy, the handler runs on the pool's threads. The worker's thread then only waits for the lanes and reports their offsets, so it is not interrupted.
+    // If a lane is busy, the handler runs on the pool's threads. The worker's thread then only
+    // waits for the lanes and reports their offsets, so it is not interrupted.
     if (!isAnyLaneBusy) {
       interrupt(thread);
     }

@@ -3,9 +3,14 @@ package org.outboxconnect.client.consumer.internal.pruning;
 import java.util.OptionalLong;
 
 /**
- * A consumer group's offsets in a partition whose log runs from {@code start} to {@code end}. They are used to decide whether old inbox rows can be pruned safely. Pruning is unsafe if the group could read a record again whose inbox row has been pruned, because the consumer would then apply that record twice.
+ * A consumer group's offsets in a partition whose log runs from {@code start} to {@code end}. They
+ * are used to decide whether old inbox rows can be pruned safely. Pruning is unsafe if the group
+ * could read a record again whose inbox row has been pruned, because the consumer would then apply
+ * that record twice.
  *
- * <p>The rows that are to be pruned were all written before a certain time. A record is <em>young</em> if it was appended to the log after that time. None of those rows can belong to a young record, so the group can safely read young records.
+ * <p>The rows that are to be pruned were all written before a certain time. A record is
+ * <em>young</em> if it was appended to the log after that time. None of those rows can belong to a
+ * young record, so the group can safely read young records.
  *
  * @param firstYoung the offset of the first young record; empty if there is none
  */
@@ -27,7 +32,8 @@ record PartitionOffsets(
   }
 
   /**
-   * Whether the group would read a record that is not young. Records are appended in the order of their offsets, so exactly the records before {@code firstYoung} are not young.
+   * Whether the group would read a record that is not young. Records are appended in the order of
+   * their offsets, so exactly the records before {@code firstYoung} are not young.
    */
   boolean isBehind(OffsetReset reset) {
     long position = position(reset);

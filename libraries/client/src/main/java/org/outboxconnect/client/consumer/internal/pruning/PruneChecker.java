@@ -71,7 +71,12 @@ public record PruneChecker(Map<String, ?> kafka, List<InboxSource> sources, Prun
       List<PartitionOffsets> partitions = List.of();
       Optional<Duration> ahead = settings.ahead();
       if (ahead.isPresent() && !terms.covers(settings.life())) {
-        // Records can stay in this topic for longer than their inbox rows are safely kept, so Redelivery needs the group's offsets. It also needs to know which records were certainly appended after the cutoff, because their inbox rows are not pruned. Those are the records whose timestamp is at least youngFrom. The cutoff itself would be too early a bound, for two reasons. The topic accepts a timestamp that is up to "ahead" later than the time of the append. And clocks can be skewed, which the pruner's safety margin covers.
+        // Records can stay in this topic for longer than their inbox rows are safely kept, so
+        // Redelivery needs the group's offsets. It also needs to know which records were certainly
+        // appended after the cutoff, because their inbox rows are not pruned. Those are the records
+        // whose timestamp is at least youngFrom. The cutoff itself would be too early a bound, for
+        // two reasons. The topic accepts a timestamp that is up to "ahead" later than the time of
+        // the append. And clocks can be skewed, which the pruner's safety margin covers.
         Instant youngFrom = cutoff.plus(ahead.get()).plus(terms.margin());
         partitions = facts.partitions(source.group(), topic, youngFrom);
       }

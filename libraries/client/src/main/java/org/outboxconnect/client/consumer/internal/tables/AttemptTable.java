@@ -6,7 +6,10 @@ import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.RetryState;
 
 /**
- * Gives access to the table {@code inbox_attempt}, which counts the attempts to handle a record. The table holds a {@link RetryState} for each record that the consumer processes individually, in a transaction that contains no other record. The consumer does that after a failure or a crash, for example.
+ * Gives access to the table {@code inbox_attempt}, which counts the attempts to handle a record.
+ * The table holds a {@link RetryState} for each record that the consumer processes individually, in
+ * a transaction that contains no other record. The consumer does that after a failure or a crash,
+ * for example.
  */
 public interface AttemptTable {
 

@@ -12,7 +12,11 @@ import org.outboxconnect.sql.internal.Table;
 /**
  * Supplies the table names and key values with which SQL statements find the rows of one consumer.
  *
- * @param run a random number that is chosen each time the consumer starts. The consumer stores the number in each partition's row of {@code inbox_progress}, so that it can recognize the rows that it has written since its start. On PostgreSQL, the column {@code run} is a UUID, and this number is its first half. The second half identifies the partition's first record in the polled batch, by a digest of that record's message ID (see {@link ProgressTable#fingerprint})
+ * @param run a random number that is chosen each time the consumer starts. The consumer stores the
+ *     number in each partition's row of {@code inbox_progress}, so that it can recognize the rows
+ *     that it has written since its start. On PostgreSQL, the column {@code run} is a UUID, and
+ *     this number is its first half. The second half identifies the partition's first record in the
+ *     polled batch, by a digest of that record's message ID (see {@link ProgressTable#fingerprint})
  */
 record ConsumerRows(String consumer, InboxSchema schema, KeyPolicy policy, long run) {
 

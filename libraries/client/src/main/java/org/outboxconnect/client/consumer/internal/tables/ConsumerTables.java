@@ -9,9 +9,9 @@ import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.client.internal.StandardBackend;
 
 /**
- * Gives a consumer, or a redrive of its dead letters, access to the consumer's rows in the tables {@code inbox_progress}, {@code
- * inbox_attempt} and {@code inbox_parked}. This class is the only way to reach those rows. Callers
- * supply the transaction.
+ * Gives a consumer, or a redrive of its dead letters, access to the consumer's rows in the tables
+ * {@code inbox_progress}, {@code inbox_attempt} and {@code inbox_parked}. This class is the only
+ * way to reach those rows. Callers supply the transaction.
  */
 public final class ConsumerTables {
 
@@ -30,8 +30,10 @@ public final class ConsumerTables {
 
   /**
    * Creates an instance when a consumer or redrive starts. Nothing is created in the database.
- *
- * <p>The instance gets a random number, which the consumer stores in its rows of {@code inbox_progress}. The consumer uses that number to recognize the rows that it has written since this start.
+   *
+   * <p>The instance gets a random number, which the consumer stores in its rows of {@code
+   * inbox_progress}. The consumer uses that number to recognize the rows that it has written since
+   * this start.
    */
   public ConsumerTables(String consumer, InboxSchema schema, KeyPolicy policy) {
     rows = new ConsumerRows(consumer, schema, policy, UUID.randomUUID().getMostSignificantBits());

@@ -14,7 +14,10 @@ import org.outboxconnect.client.consumer.internal.DeadLetter;
 import org.outboxconnect.client.consumer.internal.Received;
 
 /**
- * The dead letters that affect one batch of polled records. A dead letter affects the batch in two cases. Either the dead letter is itself one of the batch's records, or it blocks one of them. With {@link KeyPolicy#WAIT}, a dead letter <i>blocks</i> the later records that have the same topic and key, which means that those records have to wait for it. Not thread-safe.
+ * The dead letters that affect one batch of polled records. A dead letter affects the batch in two
+ * cases. Either the dead letter is itself one of the batch's records, or it blocks one of them.
+ * With {@link KeyPolicy#WAIT}, a dead letter <i>blocks</i> the later records that have the same
+ * topic and key, which means that those records have to wait for it. Not thread-safe.
  */
 public final class ParkedRecords {
 
@@ -42,7 +45,8 @@ public final class ParkedRecords {
 
   /**
    * Notes that the key has a dead letter at this position, so that later records of the key wait.
-   * Unlike {@link #add}, this method does not make {@link #contains} return true for a record at that position.
+   * Unlike {@link #add}, this method does not make {@link #contains} return true for a record at
+   * that position.
    */
   void addKey(RecordPosition position, @Nullable String key) {
     if (key != null && policy == KeyPolicy.WAIT) {

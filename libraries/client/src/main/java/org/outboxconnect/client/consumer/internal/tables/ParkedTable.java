@@ -20,7 +20,12 @@ import org.outboxconnect.client.consumer.internal.DeadLetter;
 import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
 
-/** Gives access to the table {@code inbox_parked}, which lists the unresolved dead letters. Each row has the position of its record in the source topic, and the record's key. The key matters because the consumer can be configured to let a record wait while an earlier record with the same key is a dead letter. */
+/**
+ * Gives access to the table {@code inbox_parked}, which lists the unresolved dead letters. Each row
+ * has the position of its record in the source topic, and the record's key. The key matters because
+ * the consumer can be configured to let a record wait while an earlier record with the same key is
+ * a dead letter.
+ */
 public abstract class ParkedTable {
 
   final ConsumerRows rows;
@@ -30,7 +35,8 @@ public abstract class ParkedTable {
   }
 
   /**
-   * A row of the table. If the row was read only to find the first dead letter of its key, just {@code position} and {@code key} are set. A null {@code reason} identifies such a row.
+   * A row of the table. If the row was read only to find the first dead letter of its key, just
+   * {@code position} and {@code key} are set. A null {@code reason} identifies such a row.
    */
   record Row(
       RecordPosition position,
@@ -41,15 +47,20 @@ public abstract class ParkedTable {
       int attempts) {}
 
   /**
-   * Returns all rows in the offset ranges. The result also contains the first dead letters of the keys that the records in {@code ofKeys} have. For each key, that is the row with the lowest offset in each partition in which the key has rows.
+   * Returns all rows in the offset ranges. The result also contains the first dead letters of the
+   * keys that the records in {@code ofKeys} have. For each key, that is the row with the lowest
+   * offset in each partition in which the key has rows.
    */
   abstract List<Row> rows(List<Received> ofKeys, Map<TopicPartition, Range> ranges)
       throws SQLException;
 
   /**
-   * Moves the rows of a deleted topic to negative offsets. A topic that is recreated with the same name reuses the offsets, so the old rows would otherwise collide with the new topic's records.
- *
- * <p>{@code stale} is the position of a row that is known to belong to the deleted topic. This method moves that row, the partition's rows at higher offsets, and the partition's rows that were dead-lettered before that row.
+   * Moves the rows of a deleted topic to negative offsets. A topic that is recreated with the same
+   * name reuses the offsets, so the old rows would otherwise collide with the new topic's records.
+   *
+   * <p>{@code stale} is the position of a row that is known to belong to the deleted topic. This
+   * method moves that row, the partition's rows at higher offsets, and the partition's rows that
+   * were dead-lettered before that row.
    */
   abstract void move(RecordPosition stale) throws SQLException;
 

@@ -14,7 +14,9 @@ import org.outboxconnect.contract.internal.Queries;
  */
 record PostgresAttemptTable(PostgresSql sql, ConsumerRows rows) implements AttemptTable {
 
-  // Counts an attempt. The count must survive a crash of the consumer's process, but need not survive a crash of the database server. The statement therefore turns synchronous_commit off for its transaction.
+  // Counts an attempt. The count must survive a crash of the consumer's process, but need not
+  // survive a crash of the database server. The statement therefore turns synchronous_commit off
+  // for its transaction.
   private static final String START =
       """
       WITH before AS (

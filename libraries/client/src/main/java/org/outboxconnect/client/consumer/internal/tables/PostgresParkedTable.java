@@ -32,9 +32,14 @@ final class PostgresParkedTable extends ParkedTable {
           .formatted(MovedOffsets.GENERATION, MovedOffsets.FIRST_GENERATION);
 
   /**
-   * A WITH clause that finds the first dead letters of some record keys. It takes a list of keys, each with its topic. For each key and each partition in which the key has rows, it finds the row with the lowest offset.
- *
- * <p>The clause should need only one index lookup for each row that it finds. With equality conditions, however, the planner would choose a sequential scan if most rows of the table have the same key. The clause therefore uses range conditions and ORDER BY, which force the planner to use the index.
+   * A WITH clause that finds the first dead letters of some record keys. It takes a list of keys,
+   * each with its topic. For each key and each partition in which the key has rows, it finds the
+   * row with the lowest offset.
+   *
+   * <p>The clause should need only one index lookup for each row that it finds. With equality
+   * conditions, however, the planner would choose a sequential scan if most rows of the table have
+   * the same key. The clause therefore uses range conditions and ORDER BY, which force the planner
+   * to use the index.
    */
   private static final String WITH_FIRSTS =
       """
@@ -52,7 +57,10 @@ final class PostgresParkedTable extends ParkedTable {
       """;
 
   /**
-   * Finds the rows that concern a batch of polled records: the rows that {@link #WITH_FIRSTS} finds for the batch's keys, and all rows in the batch's offset ranges. {@code OFFSET 0} forces a primary key lookup for each range. Without {@code OFFSET 0}, the planner would turn the subquery into a join, which would read all rows of each Kafka partition.
+   * Finds the rows that concern a batch of polled records: the rows that {@link #WITH_FIRSTS} finds
+   * for the batch's keys, and all rows in the batch's offset ranges. {@code OFFSET 0} forces a
+   * primary key lookup for each range. Without {@code OFFSET 0}, the planner would turn the
+   * subquery into a join, which would read all rows of each Kafka partition.
    */
   private static final String FIND =
       WITH_FIRSTS
@@ -80,9 +88,13 @@ final class PostgresParkedTable extends ParkedTable {
       " WHERE consumer = ? AND topic = ? AND partition = ? AND record_offset = ?";
 
   /**
-   * Locks a record's row, even if the record's topic has been deleted and recreated. A recreated topic has other records at the same offsets, so the statement matches the message ID as well as the offset.
- *
- * <p>Each time a topic is recreated, the rows of the deleted topic can be moved to a new range of negative offsets; see {@link MovedOffsets}. Such a range is called a generation. The statement therefore looks for the row at the record's own offset, and also in every generation.
+   * Locks a record's row, even if the record's topic has been deleted and recreated. A recreated
+   * topic has other records at the same offsets, so the statement matches the message ID as well as
+   * the offset.
+   *
+   * <p>Each time a topic is recreated, the rows of the deleted topic can be moved to a new range of
+   * negative offsets; see {@link MovedOffsets}. Such a range is called a generation. The statement
+   * therefore looks for the row at the record's own offset, and also in every generation.
    */
   private static final String LOCK =
       """
@@ -103,7 +115,10 @@ final class PostgresParkedTable extends ParkedTable {
           .formatted(MovedOffsets.FIRST_GENERATION, MovedOffsets.GENERATION);
 
   /**
-   * Finds out whether a given row is preceded by another dead letter of the same key. Within the row's partition, the query compares offsets. If partitions have been added to the topic, the key can also have rows in another partition. The query therefore also compares the times at which the key's first row in each partition was dead-lettered.
+   * Finds out whether a given row is preceded by another dead letter of the same key. Within the
+   * row's partition, the query compares offsets. If partitions have been added to the topic, the
+   * key can also have rows in another partition. The query therefore also compares the times at
+   * which the key's first row in each partition was dead-lettered.
    */
   private static final String EARLIER =
       WITH_FIRSTS

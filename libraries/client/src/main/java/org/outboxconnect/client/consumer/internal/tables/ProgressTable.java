@@ -15,9 +15,14 @@ import org.outboxconnect.client.consumer.internal.Restored;
 
 /**
  * Accesses the table {@code inbox_progress}, which records a consumer's last batch of each
- * partition, and whether that batch finished. A partition's row stores two offsets. The records from {@code finished_to} up to {@code started_to} are <em>in flight</em>, which means that their processing has begun but not finished. If a consumer finds records that an earlier process has left in flight, that process has crashed or failed.
+ * partition, and whether that batch finished. A partition's row stores two offsets. The records
+ * from {@code finished_to} up to {@code started_to} are <em>in flight</em>, which means that their
+ * processing has begun but not finished. If a consumer finds records that an earlier process has
+ * left in flight, that process has crashed or failed.
  *
- * <p>A <em>checkpoint</em> is an offset that {@code finished_to} is known to have reached. If {@code finished_to} is later found below the checkpoint, the database has lost committed transactions, for example in a restore.
+ * <p>A <em>checkpoint</em> is an offset that {@code finished_to} is known to have reached. If
+ * {@code finished_to} is later found below the checkpoint, the database has lost committed
+ * transactions, for example in a restore.
  *
  * <p>A <em>run</em> is the life of one consumer instance, from its start to its stop.
  */
@@ -31,7 +36,8 @@ public interface ProgressTable {
    * @param run a UUID whose first half identifies the run that wrote the row. Its second half is
    *     the {@link ProgressTable#fingerprint} of the first message in the batch that the row
    *     describes. Null if the partition has no row
-   * @param interrupted whether the new batch contains records that an earlier process left in flight when it crashed or failed
+   * @param interrupted whether the new batch contains records that an earlier process left in
+   *     flight when it crashed or failed
    * @param anyParked whether {@code inbox_parked} may hold dead letters of this consumer. If it is
    *     false, the caller need not check whether the batch's keys have dead letters
    */
@@ -43,8 +49,9 @@ public interface ProgressTable {
       boolean anyParked) {
 
     /**
-     * Whether the given record was the only record of its partition that was in flight. Both its offset and the fingerprint of its message ID must match the stored row, so another message at the same offset does
-     * not count.
+     * Whether the given record was the only record of its partition that was in flight. Both its
+     * offset and the fingerprint of its message ID must match the stored row, so another message at
+     * the same offset does not count.
      */
     public boolean isOnly(Received record) {
       long offset = record.raw().offset();
@@ -102,13 +109,17 @@ public interface ProgressTable {
   void mark(Map<TopicPartition, Long> ends) throws SQLException;
 
   /**
-   * Whether the consumer has a row with the same partition number but another topic name, whose {@code finished_to} is at or beyond the checkpoint. A topic can get a new name when it is mirrored to another Kafka cluster. The partition's progress is then still stored under the old name.
+   * Whether the consumer has a row with the same partition number but another topic name, whose
+   * {@code finished_to} is at or beyond the checkpoint. A topic can get a new name when it is
+   * mirrored to another Kafka cluster. The partition's progress is then still stored under the old
+   * name.
    */
   boolean hasReachedUnderOtherName(TopicPartition partition, long checkpoint) throws SQLException;
 
   /**
    * Whether the current transaction can advance the row that this run has written for the
-   * partition. The result is false if a multi-tenant application runs the transaction in a tenant's database or schema, which does not contain that row.
+   * partition. The result is false if a multi-tenant application runs the transaction in a tenant's
+   * database or schema, which does not contain that row.
    */
   boolean isVisible(TopicPartition partition) throws SQLException;
 

@@ -24,9 +24,14 @@ public interface RetryRequests {
    * commit the claim before it processes the records. If a record then crashes the process, its
    * request is already used up, so the record is not retried after every restart.
    *
-   * <p>By default, while a key has a dead letter, the consumer dead-letters the key's later records too, to preserve their order. This method also claims those later records. Suppose that an operator requests a retry of the dead letter A. Before the retry, record B of the same key arrives, and is dead-lettered behind A. If only A were claimed, B would remain a dead letter, and so every new record of the key would still be dead-lettered.
+   * <p>By default, while a key has a dead letter, the consumer dead-letters the key's later records
+   * too, to preserve their order. This method also claims those later records. Suppose that an
+   * operator requests a retry of the dead letter A. Before the retry, record B of the same key
+   * arrives, and is dead-lettered behind A. If only A were claimed, B would remain a dead letter,
+   * and so every new record of the key would still be dead-lettered.
    *
-   * @param all whether this method first requests a retry of every dead letter for which a retry could succeed, as a scheduled redrive does
+   * @param all whether this method first requests a retry of every dead letter for which a retry
+   *     could succeed, as a scheduled redrive does
    */
   Set<Identity> claim(Collection<TopicPartition> partitions, boolean all) throws SQLException;
 

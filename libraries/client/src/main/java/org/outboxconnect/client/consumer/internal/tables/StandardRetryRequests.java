@@ -44,9 +44,15 @@ record StandardRetryRequests(Sql sql, ConsumerRows rows) implements RetryRequest
   }
 
   /**
-   * Requests a retry of the dead letters that wait behind a claimed row of the same key. Such records were dead-lettered only to preserve their key's order, and have the reason {@code waits}.
- *
- * <p>This method requests only the rows at higher offsets than the claimed row. Requesting earlier rows too could cause an endless loop. Suppose that a key has more rows than one redrive can claim, and that its records keep failing. The first redrive tries the key's first rows, and the second redrive claims the rest. If the second redrive also requested the first rows, a third redrive would claim them and request the rest again, and so on.
+   * Requests a retry of the dead letters that wait behind a claimed row of the same key. Such
+   * records were dead-lettered only to preserve their key's order, and have the reason {@code
+   * waits}.
+   *
+   * <p>This method requests only the rows at higher offsets than the claimed row. Requesting
+   * earlier rows too could cause an endless loop. Suppose that a key has more rows than one redrive
+   * can claim, and that its records keep failing. The first redrive tries the key's first rows, and
+   * the second redrive claims the rest. If the second redrive also requested the first rows, a
+   * third redrive would claim them and request the rest again, and so on.
    */
   private void requestWaiting(Collection<TopicPartition> partitions) throws SQLException {
     for (List<Object> first :

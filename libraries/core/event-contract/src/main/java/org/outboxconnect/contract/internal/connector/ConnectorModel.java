@@ -200,7 +200,9 @@ public record ConnectorModel(Map<String, String> settings) {
   }
 
   /**
-   * Returns the full key of a setting that exists both on the polling connector and on {@code OutboxGuard}, the SMT that validates events. If this connector has that SMT, the key is {@code transforms.<alias>.<name>}. Otherwise the key is the name itself.
+   * Returns the full key of a setting that exists both on the polling connector and on {@code
+   * OutboxGuard}, the SMT that validates events. If this connector has that SMT, the key is {@code
+   * transforms.<alias>.<name>}. Otherwise the key is the name itself.
    */
   public String ruleKey(String name) {
     return transform("OutboxGuard").map(guard -> guard.key(name)).orElse(name);
@@ -328,7 +330,9 @@ public record ConnectorModel(Map<String, String> settings) {
   }
 
   /**
-   * Whether the connector would resume from one particular offset that Connect has stored. Connect stores each offset under the connector's {@code topic.prefix}, and keeps the old offsets if that setting changes. The connector uses only the offset of its current prefix.
+   * Whether the connector would resume from one particular offset that Connect has stored. Connect
+   * stores each offset under the connector's {@code topic.prefix}, and keeps the old offsets if
+   * that setting changes. The connector uses only the offset of its current prefix.
    *
    * @param server the value of {@code server} in the offset's source partition, which is the {@code
    *     topic.prefix} under which the offset was stored

@@ -5,7 +5,9 @@ import java.util.Optional;
 import org.outboxconnect.contract.internal.TopicNaming;
 
 /**
- * Determines how much the task of a CDC connector can predict about the records that its SMTs produce. For example, the task can park events only if it knows each record's topic before the SMTs run.
+ * Determines how much the task of a CDC connector can predict about the records that its SMTs
+ * produce. For example, the task can park events only if it knows each record's topic before the
+ * SMTs run.
  */
 record Routing(ConnectorModel connector) {
 
@@ -42,7 +44,8 @@ record Routing(ConnectorModel connector) {
   /**
    * Whether the SMT's type or settings show that it chooses topics or partitions. The check relies
    * on class names such as {@code RegexRouter}, so it misses an SMT that reroutes under an
-   * unrelated name. The task detects such an SMT only at run time, when Kafka acknowledges a record on a topic other than the predicted one.
+   * unrelated name. The task detects such an SMT only at run time, when Kafka acknowledges a record
+   * on a topic other than the predicted one.
    */
   private static boolean reroutes(Plugin smt) {
     return smt.type().equals(Plugin.ROUTER)

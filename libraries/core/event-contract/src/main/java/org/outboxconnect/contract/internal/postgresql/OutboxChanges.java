@@ -26,9 +26,20 @@ public final class OutboxChanges {
   private static final int MAX_PREFIX = 200;
 
   /**
-   * Tests whether a table with the columns of an event is nevertheless not an outbox. The query recognizes two kinds of table: <ul> <li>An adopted table, which is an application's own table with a trigger that forwards each insert to an outbox. Its events arrive through that outbox. <li>An archive of an adopted table. It has the same event columns, but lacks the column {@code position}, which an outbox has. </ul>
- *
- * <p>A change without {@code position} does not always come from an archive, because a publication can have a column list that omits this column from an outbox's changes. Only a publication of all tables is certain to have no column lists. The query therefore recognizes an archive only if the publication covers all tables.
+   * Tests whether a table with the columns of an event is nevertheless not an outbox. The query
+   * recognizes two kinds of table:
+   *
+   * <ul>
+   *   <li>An adopted table, which is an application's own table with a trigger that forwards each
+   *       insert to an outbox. Its events arrive through that outbox.
+   *   <li>An archive of an adopted table. It has the same event columns, but lacks the column
+   *       {@code position}, which an outbox has.
+   * </ul>
+   *
+   * <p>A change without {@code position} does not always come from an archive, because a
+   * publication can have a column list that omits this column from an outbox's changes. Only a
+   * publication of all tables is certain to have no column lists. The query therefore recognizes an
+   * archive only if the publication covers all tables.
    */
   private static final String ADOPTED =
       """
@@ -41,7 +52,9 @@ public final class OutboxChanges {
   private OutboxChanges() {}
 
   /**
-   * Whether the rows of a table that no registry lists can be events. The registry alone cannot decide this, because the slot can still hold the rows of an outbox that has since been renamed, replaced or dropped.
+   * Whether the rows of a table that no registry lists can be events. The registry alone cannot
+   * decide this, because the slot can still hold the rows of an outbox that has since been renamed,
+   * replaced or dropped.
    */
   public static boolean mayBeOutbox(
       Connection database,

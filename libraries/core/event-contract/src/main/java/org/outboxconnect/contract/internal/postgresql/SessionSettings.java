@@ -15,11 +15,17 @@ import org.outboxconnect.contract.internal.Queries;
 public final class SessionSettings {
 
   /**
-   * The FROM clause with which a relay passes its setting {@code explicit.topics} to the database. That setting lists the topics that an event may name as its destination.
- *
- * <p>A relay registers by calling an SQL function in a SELECT statement. The relay adds this clause to that statement, and binds the list to the clause's only parameter. The clause stores the list in a transaction-local PostgreSQL setting, from which the registration function reads it.
- *
- * <p>This also works if the relay and the schema are of different releases. The registration function of an earlier schema version ignores the PostgreSQL setting. A relay of an earlier release omits the clause, and so registers with an empty list.
+   * The FROM clause with which a relay passes its setting {@code explicit.topics} to the database.
+   * That setting lists the topics that an event may name as its destination.
+   *
+   * <p>A relay registers by calling an SQL function in a SELECT statement. The relay adds this
+   * clause to that statement, and binds the list to the clause's only parameter. The clause stores
+   * the list in a transaction-local PostgreSQL setting, from which the registration function reads
+   * it.
+   *
+   * <p>This also works if the relay and the schema are of different releases. The registration
+   * function of an earlier schema version ignores the PostgreSQL setting. A relay of an earlier
+   * release omits the clause, and so registers with an empty list.
    */
   public static final String DECLARE_TOPICS =
       "pg_catalog.set_config('outbox.explicit_topics', ?, true)";
@@ -82,7 +88,9 @@ public final class SessionSettings {
   }
 
   /**
-   * Applies the settings that the connection's startup options have not set. If the connection goes through a connection pooler, this method applies no settings. They would stay in the server session, which the pooler may next give to an application.
+   * Applies the settings that the connection's startup options have not set. If the connection goes
+   * through a connection pooler, this method applies no settings. They would stay in the server
+   * session, which the pooler may next give to an application.
    *
    * @param announcedPid the process ID that the driver received at login. A pooler invents this ID,
    *     so a mismatch with the backend's real ID reveals the pooler

@@ -25,7 +25,9 @@ public final class Contexts {
   }
 
   /**
-   * Collects the headers that an OpenTelemetry propagator writes. The propagator passes this record to {@link #set} as a plain {@code Object}, so that method has to cast it. With a bare {@code Map} instead of this record, the cast would be unchecked.
+   * Collects the headers that an OpenTelemetry propagator writes. The propagator passes this record
+   * to {@link #set} as a plain {@code Object}, so that method has to cast it. With a bare {@code
+   * Map} instead of this record, the cast would be unchecked.
    */
   private record Collected(Map<String, String> headers) {}
 

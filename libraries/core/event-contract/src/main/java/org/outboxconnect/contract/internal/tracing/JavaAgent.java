@@ -10,8 +10,8 @@ import java.util.function.BiConsumer;
 
 /**
  * Gives access to OpenTelemetry's Java agent. An application that runs with the agent needs no
- * tracing dependency. Without such a dependency, the current trace context is available only through the agent's own copy
- * of the OpenTelemetry API. Thread-safe.
+ * tracing dependency. Without such a dependency, the current trace context is available only
+ * through the agent's own copy of the OpenTelemetry API. Thread-safe.
  */
 public final class JavaAgent {
 

@@ -25,7 +25,9 @@ public final class ExistingTopics {
     boolean lacksPartition(String topic, int partition);
 
     /**
-     * Checks a record against its topic's settings. If those settings will certainly make Kafka refuse the record, the result describes the reason. The result is null if Kafka may accept the record.
+     * Checks a record against its topic's settings. If those settings will certainly make Kafka
+     * refuse the record, the result describes the reason. The result is null if Kafka may accept
+     * the record.
      *
      * @param value the record's value, encoded as the column {@code payload} stores it in the given
      *     format

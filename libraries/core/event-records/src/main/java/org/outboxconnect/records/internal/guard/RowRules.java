@@ -233,7 +233,11 @@ public final class RowRules {
 
   /**
    * Builds the message for an aggregate type that the setting {@code aggregate.types} does not
-   * list. The message names the type's topic, because that topic may not have been created yet. <p>If the type or its topic is too long to quote, the message gives only the type's length. The type's length needs a check of its own, because the topic pattern may have no placeholder for the type. A type of any length then gives a valid topic.
+   * list. The message names the type's topic, because that topic may not have been created yet.
+   *
+   * <p>If the type or its topic is too long to quote, the message gives only the type's length. The
+   * type's length needs a check of its own, because the topic pattern may have no placeholder for
+   * the type. A type of any length then gives a valid topic.
    */
   private String unlisted(String type) {
     String topic = pattern.topicOf(type);

@@ -43,7 +43,8 @@ public enum Rule {
   }
 
   /**
-   * Returns advice on how to fix a violation of this rule. Error messages show this text as their hint. The advice does not mention that the event could be quarantined instead.
+   * Returns advice on how to fix a violation of this rule. Error messages show this text as their
+   * hint. The advice does not mention that the event could be quarantined instead.
    */
   public String hint() {
     return hint;

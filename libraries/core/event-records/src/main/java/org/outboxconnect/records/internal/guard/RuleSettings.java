@@ -27,7 +27,11 @@ public final class RuleSettings {
    * chosen so that a quarantine record, which carries an invalid event to the quarantine topic,
    * always fits.
    *
-   * <p>A quarantine record has twelve parts that describe the event, such as the row's columns and its table's name. Each part needs at most 150 bytes, because a longer part can be replaced by its length and hash. The twelve parts thus need at most 1,800 bytes. The record also contains the name of the broken rule, the reason, and topic names of up to 249 characters. Together, these take less than 1,500 further bytes.
+   * <p>A quarantine record has twelve parts that describe the event, such as the row's columns and
+   * its table's name. Each part needs at most 150 bytes, because a longer part can be replaced by
+   * its length and hash. The twelve parts thus need at most 1,800 bytes. The record also contains
+   * the name of the broken rule, the reason, and topic names of up to 249 characters. Together,
+   * these take less than 1,500 further bytes.
    */
   public static final int LEAST_BYTES = 4_096;
 

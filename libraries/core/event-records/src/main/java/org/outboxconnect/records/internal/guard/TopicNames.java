@@ -7,9 +7,15 @@ import org.outboxconnect.contract.internal.Limits;
 import org.outboxconnect.contract.internal.Topics;
 
 /**
- * Checks that a topic name is valid, and does not collide with a name that is already in use. Two names collide if they differ only in dots and underscores, as {@code a.b} and {@code a_b} do. Kafka refuses to create a topic whose name collides with that of an existing topic.
+ * Checks that a topic name is valid, and does not collide with a name that is already in use. Two
+ * names collide if they differ only in dots and underscores, as {@code a.b} and {@code a_b} do.
+ * Kafka refuses to create a topic whose name collides with that of an existing topic.
  *
- * <p>Accepted names are kept in a bounded cache. Once the cache is full, new names are checked but not cached. A new name is compared with the cached names, and with the topics that {@link ExistingTopics} lists. If {@link ExistingTopics} cannot list Kafka's topics, this class misses a collision with a topic that was created before the task started. Kafka then refuses the new topic, which fails the task.
+ * <p>Accepted names are kept in a bounded cache. Once the cache is full, new names are checked but
+ * not cached. A new name is compared with the cached names, and with the topics that {@link
+ * ExistingTopics} lists. If {@link ExistingTopics} cannot list Kafka's topics, this class misses a
+ * collision with a topic that was created before the task started. Kafka then refuses the new
+ * topic, which fails the task.
  *
  * <p>Thread-safe, unless two colliding names are first seen at the same moment. That cannot happen
  * in a task, which has only one thread.

@@ -5,8 +5,11 @@ package org.outboxconnect.records.internal.guard;
  *
  * @param rule the rule that the event breaks
  * @param reason how the event breaks the rule. The text does not quote the event's content.
- * @param topic the topic to which the event would have been sent. If no valid topic name can be derived for the event, this is the substitute that {@code OutboxRow.topic()} supplies for log and error messages.
- * @param hint advice on how to fix the violation. The advice does not include the option of quarantining the event.
+ * @param topic the topic to which the event would have been sent. If no valid topic name can be
+ *     derived for the event, this is the substitute that {@code OutboxRow.topic()} supplies for log
+ *     and error messages.
+ * @param hint advice on how to fix the violation. The advice does not include the option of
+ *     quarantining the event.
  */
 public record Violation(Rule rule, String reason, String topic, String hint) {
 

@@ -17,7 +17,11 @@ public final class CloudEvents {
   public static final String PREFIX = "ce_";
 
   /**
-   * The header for the attribute {@code source}. <p>The header also serves as a note to the SMT {@code OutboxGuard}, which checks a record's size before the CloudEvents headers are added. {@code OutboxCdcSource} sets this one header in advance, so that {@code OutboxGuard} knows that it has to count the CloudEvents headers too.
+   * The header for the attribute {@code source}.
+   *
+   * <p>The header also serves as a note to the SMT {@code OutboxGuard}, which checks a record's
+   * size before the CloudEvents headers are added. {@code OutboxCdcSource} sets this one header in
+   * advance, so that {@code OutboxGuard} knows that it has to count the CloudEvents headers too.
    */
   public static final String SOURCE = "ce_source";
 

@@ -14,8 +14,8 @@ import org.outboxconnect.contract.internal.Topics;
 
 /**
  * Parses an {@link Envelope}. An envelope is the JSON object that the column {@code payload} holds
- * if an event names its own topic. The envelope contains that topic and the record's value, and can also have
- * the record's partition, timestamp, key and headers.
+ * if an event names its own topic. The envelope contains that topic and the record's value, and can
+ * also have the record's partition, timestamp, key and headers.
  */
 public final class Envelopes {
   private static final String NULL = "null";
@@ -24,7 +24,8 @@ public final class Envelopes {
 
   /**
    * Parses the text of the column {@code payload}, without decoding the record's value inside it.
-   * Returns null unless the column holds a well-formed envelope. {@code marked} is the payload format that the row's column {@code headers} specifies.
+   * Returns null unless the column holds a well-formed envelope. {@code marked} is the payload
+   * format that the row's column {@code headers} specifies.
    */
   public static @Nullable Envelope read(PayloadFormat marked, @Nullable String column) {
     try {

@@ -11,11 +11,15 @@ import org.apache.kafka.common.config.ConfigException;
 import org.outboxconnect.contract.internal.HeaderNames;
 
 /**
- * The settings that select which headers a record gets. Every plugin that has these settings gets their definitions from this class.
+ * The settings that select which headers a record gets. Every plugin that has these settings gets
+ * their definitions from this class.
  *
- * <p>The outbox column {@code headers} holds a JSON object, whose members become record headers. A member's <i>outgoing name</i> is the name of the resulting header. It equals the member's name, except that W3C names such as {@code traceparent} are converted to lowercase.
+ * <p>The outbox column {@code headers} holds a JSON object, whose members become record headers. A
+ * member's <i>outgoing name</i> is the name of the resulting header. It equals the member's name,
+ * except that W3C names such as {@code traceparent} are converted to lowercase.
  *
- * @param included the outgoing names of the members that are sent as record headers; an empty set means all members
+ * @param included the outgoing names of the members that are sent as record headers; an empty set
+ *     means all members
  * @param excluded the outgoing names of the members that are dropped, even if {@code included}
  *     lists them
  * @param createdAt whether the header createdAt is written
@@ -149,9 +153,13 @@ public record HeaderSelection(
   }
 
   /**
-   * Returns this selection with the CloudEvents source from the record's header {@code ce_source}. Without that header, the selection is unchanged.
- *
- * <p>The SMT {@code OutboxGuard} needs the source when it checks a record's size, because it has to count the CloudEvents headers that the SMT {@code OutboxHeaders} adds later. {@code OutboxGuard} cannot see the settings of {@code OutboxHeaders}, so the CDC connector's task passes the source in this header.
+   * Returns this selection with the CloudEvents source from the record's header {@code ce_source}.
+   * Without that header, the selection is unchanged.
+   *
+   * <p>The SMT {@code OutboxGuard} needs the source when it checks a record's size, because it has
+   * to count the CloudEvents headers that the SMT {@code OutboxHeaders} adds later. {@code
+   * OutboxGuard} cannot see the settings of {@code OutboxHeaders}, so the CDC connector's task
+   * passes the source in this header.
    */
   public HeaderSelection withSourceIn(PriorHeaders given) {
     return given.last(CloudEvents.SOURCE) instanceof String source

@@ -32,7 +32,10 @@ public final class HeaderSet {
   private static final String ADOPTED_ID = "__outbox.id";
 
   /**
-   * The member of the column {@code headers} in which a replayed event keeps its original UUID. A replay sends an event again by writing a copy of it to the outbox, under a new UUID. The record's header {@code eventId} gets the original UUID from this member. The member {@link #ORIGINAL_TIME} keeps the original creation time, for the header {@code createdAt}.
+   * The member of the column {@code headers} in which a replayed event keeps its original UUID. A
+   * replay sends an event again by writing a copy of it to the outbox, under a new UUID. The
+   * record's header {@code eventId} gets the original UUID from this member. The member {@link
+   * #ORIGINAL_TIME} keeps the original creation time, for the header {@code createdAt}.
    */
   private static final String ORIGINAL_ID = "__outbox.eventId";
 
@@ -193,7 +196,10 @@ public final class HeaderSet {
   }
 
   /**
-   * Whether the caller must remove the record's existing header of this name before it adds this set. That is the case if this set has a header of the same name. It is also the case for {@code tracestate} if this set has a {@code traceparent}, because the existing {@code tracestate} belongs to the {@code traceparent} that is being replaced.
+   * Whether the caller must remove the record's existing header of this name before it adds this
+   * set. That is the case if this set has a header of the same name. It is also the case for {@code
+   * tracestate} if this set has a {@code traceparent}, because the existing {@code tracestate}
+   * belongs to the {@code traceparent} that is being replaced.
    */
   public boolean replaces(String name) {
     return texts.get(name) != null

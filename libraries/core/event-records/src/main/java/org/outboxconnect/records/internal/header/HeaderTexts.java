@@ -33,7 +33,8 @@ final class HeaderTexts {
   /** Sets or replaces the value of a header. */
   void put(String name, String text) {
     int known = placeOf(name);
-    // Compute the index in a separate statement, because append may replace the array "texts" with a larger array. In texts[append(name)] = text, Java would still use the old array.
+    // Compute the index in a separate statement, because append may replace the array "texts" with
+    // a larger array. In texts[append(name)] = text, Java would still use the old array.
     int place = known < 0 ? append(name) : known;
     texts[place] = text;
   }

@@ -27,7 +27,8 @@ public final class InvalidHeadersException extends RuntimeException {
   }
 
   /**
-   * What is wrong with the column. The text is phrased to follow the column's name in a message, for example "is NULL".
+   * What is wrong with the column. The text is phrased to follow the column's name in a message,
+   * for example "is NULL".
    */
   public String finding() {
     return finding;

@@ -9,7 +9,11 @@ import org.outboxconnect.contract.internal.Envelope;
  * Decides which timestamp the relay gives a record from {@code OutboxProducer}, the Kafka producer
  * that writes to the outbox. A timestamp that the application has set is always kept.
  *
- * <p>If the application set no timestamp, the record normally gets the time at which the application sent it. But Kafka's retention counts from the timestamp, so Kafka could immediately delete a record that arrives late with that old time. The time of the send therefore <i>expires</i> after {@code maxAgeMillis}. A record that the relay delivers after that gets the relay's current time instead.
+ * <p>If the application set no timestamp, the record normally gets the time at which the
+ * application sent it. But Kafka's retention counts from the timestamp, so Kafka could immediately
+ * delete a record that arrives late with that old time. The time of the send therefore
+ * <i>expires</i> after {@code maxAgeMillis}. A record that the relay delivers after that gets the
+ * relay's current time instead.
  *
  * @param maxAgeMillis how long a record keeps the time of its send; -1 for no limit
  */

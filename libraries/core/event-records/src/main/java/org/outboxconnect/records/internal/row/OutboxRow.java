@@ -36,6 +36,9 @@ public interface OutboxRow {
   /** The event's ID, to show in log and error messages. */
   String id();
 
-  /** The topic to show in log and error messages if no valid topic name can be derived for the event. */
+  /**
+   * The topic to show in log and error messages if no valid topic name can be derived for the
+   * event.
+   */
   String topic();
 }

@@ -23,7 +23,10 @@ import org.outboxconnect.storeadmin.StoreAdminProvider;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * Provides the administrative operations for an installation. An installation is a PostgreSQL schema in which the migrations of Outbox Connect ran. This class uses the installation that is on the search path. If the search path has none, this class uses the only installation in the database.
+ * Provides the administrative operations for an installation. An installation is a PostgreSQL
+ * schema in which the migrations of Outbox Connect ran. This class uses the installation that is on
+ * the search path. If the search path has none, this class uses the only installation in the
+ * database.
  */
 public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
 
@@ -32,7 +35,10 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
       "run `outboxctl recover`, which registers the outboxes again after a TRUNCATE";
 
   /**
-   * Finds the installation's tables and views that the owner of the installation's functions cannot use. The query needs the names of the installation's objects, which the function {@code outbox_object_names} lists. Few roles may call that function, so the query reads the list from the function's source code instead.
+   * Finds the installation's tables and views that the owner of the installation's functions cannot
+   * use. The query needs the names of the installation's objects, which the function {@code
+   * outbox_object_names} lists. Few roles may call that function, so the query reads the list from
+   * the function's source code instead.
    */
   private static final String HAS_SPLIT_OWNERS =
       """
@@ -94,7 +100,8 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
   }
 
   /**
-   * Whether at least one outbox migration has yet to be applied to the installation. The result is false for an installation that is too old to have the table {@code outbox_registry}.
+   * Whether at least one outbox migration has yet to be applied to the installation. The result is
+   * false for an installation that is too old to have the table {@code outbox_registry}.
    */
   public boolean isOutdated() {
     return database.call(() -> database.locate("outbox_registry")).isPresent()

@@ -64,7 +64,9 @@ public class PostgresClient implements AutoCloseable {
   public Connection connection() throws SQLException {
     if (connection == null || connection.isClosed()) {
       connection = source.getConnection();
-      // Set the network timeout only if the source is a UrlDataSource, which opens a new connection for this client alone. Any other data source may be a pool, whose connections must not be changed.
+      // Set the network timeout only if the source is a UrlDataSource, which opens a new connection
+      // for this client alone. Any other data source may be a pool, whose connections must not be
+      // changed.
       if (source instanceof UrlDataSource) {
         connection.setNetworkTimeout(Runnable::run, (int) timeout.multipliedBy(2).toMillis());
       }

@@ -25,10 +25,13 @@ final class PostgresDeadLetters implements DeadLetters {
   private static final String ID = "coalesce(message_id::text, %s)".formatted(POSITION);
 
   /**
-   * Requests a retry of the records that wait behind the selected dead letters. A record that has the same key as an earlier dead letter waits behind that dead letter, and has a row with the reason {@code waits} in {@code inbox_parked}. When an operator retries or discards the dead letter, the waiting record has to be retried too.
- *
- * <p>This SQL follows a WITH query named {@code changed},
-   * which retries or discards the dead letters and returns their rows.
+   * Requests a retry of the records that wait behind the selected dead letters. A record that has
+   * the same key as an earlier dead letter waits behind that dead letter, and has a row with the
+   * reason {@code waits} in {@code inbox_parked}. When an operator retries or discards the dead
+   * letter, the waiting record has to be retried too.
+   *
+   * <p>This SQL follows a WITH query named {@code changed}, which retries or discards the dead
+   * letters and returns their rows.
    */
   private static final String WAITING =
       """
@@ -50,7 +53,8 @@ final class PostgresDeadLetters implements DeadLetters {
 
   /**
    * The keys of the retried rows, as a JSON array of {@link #KEY}. {@link #remaining} uses them to
-   * count the records that still wait behind those rows. The keys cannot be read from the table later, because a retried row disappears once the consumer has applied its record.
+   * count the records that still wait behind those rows. The keys cannot be read from the table
+   * later, because a retried row disappears once the consumer has applied its record.
    */
   private @Nullable String retriedKeys;
 

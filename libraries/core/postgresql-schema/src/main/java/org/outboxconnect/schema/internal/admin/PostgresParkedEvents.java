@@ -43,7 +43,10 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
       "SELECT * FROM (%s) AS parked WHERE ?::text[] IS NULL OR event_id::text = ANY (?::text[]) ORDER BY first_at, event_id LIMIT ?";
 
   /**
-   * The FROM clause that finds an event in {@code outbox_held} and extracts the event's columns. That table stores the names and the values of those columns in two arrays. The table can also hold a logical decoding message that does not contain a valid event. Such a message is stored with a single column named {@code content}, which this clause returns as the payload.
+   * The FROM clause that finds an event in {@code outbox_held} and extracts the event's columns.
+   * That table stores the names and the values of those columns in two arrays. The table can also
+   * hold a logical decoding message that does not contain a valid event. Such a message is stored
+   * with a single column named {@code content}, which this clause returns as the payload.
    */
   private static final String HELD =
       """
@@ -56,9 +59,9 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
       """;
 
   /**
-   * The select list that describes an event in {@code outbox_held}. It searches the headers and the payload as text
-   * instead of casting them to {@code jsonb}, because in an invalid event they need not be valid
-   * JSON.
+   * The select list that describes an event in {@code outbox_held}. It searches the headers and the
+   * payload as text instead of casting them to {@code jsonb}, because in an invalid event they need
+   * not be valid JSON.
    */
   private static final String HELD_EVENT =
       """
@@ -111,7 +114,9 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
 
   /**
    * Whether {@code outbox_held} may have rows. This method checks the table's size, which needs no
-   * privilege. It does not select from the table, because that could fail. If the database roles were created by an earlier version of the script {@code admin/1_roles.sql}, they lack the privilege to read the table.
+   * privilege. It does not select from the table, because that could fail. If the database roles
+   * were created by an earlier version of the script {@code admin/1_roles.sql}, they lack the
+   * privilege to read the table.
    */
   private boolean hasHeldEvents() throws SQLException {
     return database.hasOur("outbox_held")

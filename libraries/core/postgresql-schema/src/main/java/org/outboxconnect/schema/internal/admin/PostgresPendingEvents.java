@@ -70,7 +70,14 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
   }
 
   /**
-   * Changes the selected events in one transaction, and retries after a deadlock. <p>A deadlock is possible after a CDC relay has restarted. The table {@code outbox_held} is a queue of the events that the relay could not send yet, and this method works through them in queue order. After a restart, the slot delivers events again that are already in the queue. The relay moves each of those events to the end of the queue, which changes their order until all of them have been moved. During that time, the relay and this method lock the events' rows in opposite orders.
+   * Changes the selected events in one transaction, and retries after a deadlock.
+   *
+   * <p>A deadlock is possible after a CDC relay has restarted. The table {@code outbox_held} is a
+   * queue of the events that the relay could not send yet, and this method works through them in
+   * queue order. After a restart, the slot delivers events again that are already in the queue. The
+   * relay moves each of those events to the end of the queue, which changes their order until all
+   * of them have been moved. During that time, the relay and this method lock the events' rows in
+   * opposite orders.
    */
   private long change(boolean withContent, Supplier<Batch> batches) throws SQLException {
     for (int attempt = 1; ; attempt++) {

@@ -19,8 +19,8 @@ import org.outboxconnect.storeadmin.ParkedEvents;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
 /**
- * Reads an outbox's row of the view {@code outbox_status}. It works with any version of the outbox schema. The privileges of
- * the monitor's role are enough.
+ * Reads an outbox's row of the view {@code outbox_status}. It works with any version of the outbox
+ * schema. The privileges of the monitor's role are enough.
  */
 public record PostgresStatus(PostgresClient database, String table) {
 
@@ -56,7 +56,8 @@ public record PostgresStatus(PostgresClient database, String table) {
 
   /**
    * Counts the unpublished rows, up to a limit. The limit is written as a subquery, so that the
-   * planner does not know its value. The planner then prefers to read the rows through the index on the column {@code position}.
+   * planner does not know its value. The planner then prefers to read the rows through the index on
+   * the column {@code position}.
    */
   private static final String WAITING =
       """
@@ -76,7 +77,8 @@ public record PostgresStatus(PostgresClient database, String table) {
       """;
 
   /**
-   * How old the fallback rows of an outbox with a CDC relay may get before they are reported as a finding. Younger rows are not reported, because a running connector sends them by itself.
+   * How old the fallback rows of an outbox with a CDC relay may get before they are reported as a
+   * finding. Younger rows are not reported, because a running connector sends them by itself.
    */
   private static final int MAX_FALLBACK_SECONDS = 180;
 
@@ -90,8 +92,10 @@ public record PostgresStatus(PostgresClient database, String table) {
   }
 
   /**
-   * Returns the position at which a scan for the unpublished rows of a polled outbox can start.
-   * All rows before that position have been published. Vacuum cannot remove the index entries of those rows while an old snapshot exists, so a scan from the beginning would have to read all these entries. Before migration V26, the result is the lowest possible position.
+   * Returns the position at which a scan for the unpublished rows of a polled outbox can start. All
+   * rows before that position have been published. Vacuum cannot remove the index entries of those
+   * rows while an old snapshot exists, so a scan from the beginning would have to read all these
+   * entries. Before migration V26, the result is the lowest possible position.
    */
   public static long firstWaiting(Connection connection, String home, String table)
       throws SQLException {

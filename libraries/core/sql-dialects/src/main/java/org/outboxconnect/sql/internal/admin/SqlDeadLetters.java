@@ -129,10 +129,14 @@ final class SqlDeadLetters implements DeadLetters {
   }
 
   /**
-   * Applies an UPDATE or a DELETE to the selected dead letters, and requests a retry of the records that wait behind them. A waiting record is a later record with the same key as a dead letter. It is stored in the same table, with the reason {@code waits}. Both steps run in one transaction, so that a consumer does not retry a waiting record before the dead letter ahead of it has been changed.
- *
- * <p>Returns each distinct combination of consumer, key hash and topic among the selected
-   * dead letters, as the parameters for {@link #WAITING}.
+   * Applies an UPDATE or a DELETE to the selected dead letters, and requests a retry of the records
+   * that wait behind them. A waiting record is a later record with the same key as a dead letter.
+   * It is stored in the same table, with the reason {@code waits}. Both steps run in one
+   * transaction, so that a consumer does not retry a waiting record before the dead letter ahead of
+   * it has been changed.
+   *
+   * <p>Returns each distinct combination of consumer, key hash and topic among the selected dead
+   * letters, as the parameters for {@link #WAITING}.
    */
   private List<List<String>> change(String statement) {
     return admin.call(

@@ -73,7 +73,10 @@ record SqlPendingEvents(SqlAdmin admin, Table outbox) implements PendingEvents {
   }
 
   /**
-   * Applies a change to each pending event, and returns the sum of the results. Changing a parked event also ends its parking, so the relay can then send the events that wait behind it. Those waiting events must not be sent before they have been changed too. The parked events are therefore changed last.
+   * Applies a change to each pending event, and returns the sum of the results. Changing a parked
+   * event also ends its parking, so the relay can then send the events that wait behind it. Those
+   * waiting events must not be sent before they have been changed too. The parked events are
+   * therefore changed last.
    */
   private long sum(boolean withContent, ToLongFunction<Pending> change) {
     AtomicLong changed = new AtomicLong();

@@ -14,9 +14,13 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 
 /**
- * Replays events, which means that the relay sends published events once more. This class makes the events' rows unpublished again, in the order of the column {@code position}. An event that an operator has discarded is replayed only if it is selected by its ID.
+ * Replays events, which means that the relay sends published events once more. This class makes the
+ * events' rows unpublished again, in the order of the column {@code position}. An event that an
+ * operator has discarded is replayed only if it is selected by its ID.
  *
- * <p>Each replay has an ID, and Kafka headers that contain this ID. This class stores those headers in each row's column {@code replay}, and the relay adds them to the record. If a replay is run again with the same ID, it skips the rows that already have its headers.
+ * <p>Each replay has an ID, and Kafka headers that contain this ID. This class stores those headers
+ * in each row's column {@code replay}, and the relay adds them to the record. If a replay is run
+ * again with the same ID, it skips the rows that already have its headers.
  */
 final class SqlReplay implements OutboxAdmin.Replay {
 

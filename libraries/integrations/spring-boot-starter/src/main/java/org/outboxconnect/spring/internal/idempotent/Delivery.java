@@ -19,9 +19,14 @@ import org.springframework.transaction.support.TransactionSynchronization;
  * {@link InboxAdvice} access to the records, and delays the method's acknowledgment until after the
  * commit. The method may acknowledge from any thread.
  *
- * <p>With a manual ack mode, only acknowledged records may keep their inbox rows, so that an unacknowledged record is applied again when it is redelivered. {@link ManualAcks} removes the rows of the unacknowledged records. It normally does so inside the transaction. But if the application has registered a transaction callback, that callback may still acknowledge. The rows are then removed after the commit, when the callbacks have run.
+ * <p>With a manual ack mode, only acknowledged records may keep their inbox rows, so that an
+ * unacknowledged record is applied again when it is redelivered. {@link ManualAcks} removes the
+ * rows of the unacknowledged records. It normally does so inside the transaction. But if the
+ * application has registered a transaction callback, that callback may still acknowledge. The rows
+ * are then removed after the commit, when the callbacks have run.
  *
- * <p>An acknowledgment is <i>late</i> if it comes after the record's inbox row has been removed. The row must then be written again, in a new transaction.
+ * <p>An acknowledgment is <i>late</i> if it comes after the record's inbox row has been removed.
+ * The row must then be written again, in a new transaction.
  */
 final class Delivery implements Acknowledgment, TransactionSynchronization {
   private static final ThreadLocal<@Nullable Delivery> CURRENT = new ThreadLocal<>();
@@ -57,8 +62,10 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   /**
    * The records that the container has passed to its listener.
    *
-   * @param records a copy of the records in their original order. The container's error handler commits their offsets in this order
-   * @param indexed the container's own list of the records, which a filter can modify. An index that is passed to the container's {@code acknowledge(int)} refers to this list
+   * @param records a copy of the records in their original order. The container's error handler
+   *     commits their offsets in this order
+   * @param indexed the container's own list of the records, which a filter can modify. An index
+   *     that is passed to the container's {@code acknowledge(int)} refers to this list
    */
   record Poll(
       List<? extends ConsumerRecord<?, ?>> records, List<? extends ConsumerRecord<?, ?>> indexed) {
@@ -93,7 +100,10 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
       listener.run();
     } finally {
       CURRENT.set(outer);
-      // Remove the inbox rows of unacknowledged records, if ManualAcks has postponed that until after the transaction's callbacks. Do so even if the listener has thrown. The exception may come from a callback that ran after the commit, in which case the rows have not been rolled back.
+      // Remove the inbox rows of unacknowledged records, if ManualAcks has postponed that until
+      // after the transaction's callbacks. Do so even if the listener has thrown. The exception may
+      // come from a callback that ran after the commit, in which case the rows have not been rolled
+      // back.
       runAfterCallbacks();
     }
     synchronized (this) {
@@ -140,8 +150,9 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   }
 
   /**
-   * Sets the action that runs before a late acknowledgment is passed to the container. {@link ManualAcks} uses the action to write the removed inbox rows again. The action gets the number of acknowledged records, and runs only if
-   * the transaction commits.
+   * Sets the action that runs before a late acknowledgment is passed to the container. {@link
+   * ManualAcks} uses the action to write the removed inbox rows again. The action gets the number
+   * of acknowledged records, and runs only if the transaction commits.
    */
   synchronized void beforeLateAcknowledgment(IntConsumer action) {
     recordLate = action;
@@ -235,7 +246,11 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   /**
    * Passes an acknowledgment to the container, or defers it while the transaction is open.
    *
-   * <p>A late acknowledgment needs a new transaction, which writes the removed inbox rows again. While the listener is still running, such an acknowledgment may come from a callback of the commit. During that callback, the finished transaction still holds its connection, so the new transaction could have to wait for that connection. A late acknowledgment is therefore deferred further, until the listener has returned.
+   * <p>A late acknowledgment needs a new transaction, which writes the removed inbox rows again.
+   * While the listener is still running, such an acknowledgment may come from a callback of the
+   * commit. During that callback, the finished transaction still holds its connection, so the new
+   * transaction could have to wait for that connection. A late acknowledgment is therefore deferred
+   * further, until the listener has returned.
    */
   private synchronized void send(int count, Runnable acknowledgment) {
     acknowledged = Math.max(acknowledged, count);
@@ -274,7 +289,9 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   }
 
   /**
-   * Rejects the whole batch, whatever the index. A {@code nack} from the method rolls the transaction back. The rollback also undoes the work for the records before the index, so those records must be redelivered too.
+   * Rejects the whole batch, whatever the index. A {@code nack} from the method rolls the
+   * transaction back. The rollback also undoes the work for the records before the index, so those
+   * records must be redelivered too.
    */
   @Override
   public synchronized void nack(int index, Duration sleep) {

@@ -154,9 +154,12 @@ final class IdempotentContainer {
   }
 
   /**
-   * Returns the position that a record had before any move to a retry topic. Spring Kafka stores that position in retry headers.
- *
- * <p>Retry headers can also belong to another listener, because a record keeps them if it is forwarded to another topic. This method therefore trusts the headers only if they name a topic of the main container. Otherwise, it returns the record's current position.
+   * Returns the position that a record had before any move to a retry topic. Spring Kafka stores
+   * that position in retry headers.
+   *
+   * <p>Retry headers can also belong to another listener, because a record keeps them if it is
+   * forwarded to another topic. This method therefore trusts the headers only if they name a topic
+   * of the main container. Otherwise, it returns the record's current position.
    */
   Origin originOf(ConsumerRecord<?, ?> record) {
     Origin retried = main == null ? null : Origin.ofRetry(record);
@@ -199,7 +202,9 @@ final class IdempotentContainer {
   /**
    * Describes what this container reads, once for each of its methods whose inbox is in an SQL
    * database. Before old inbox rows are pruned, these descriptions are used to check that Kafka
-   * cannot redeliver the records. If the container has no consumer group, its descriptions name a placeholder group. The check then treats the container like a group that has no committed offsets.
+   * cannot redeliver the records. If the container has no consumer group, its descriptions name a
+   * placeholder group. The check then treats the container like a group that has no committed
+   * offsets.
    */
   List<IdempotentConsumers.Reader> readers() {
     List<IdempotentConsumers.Reader> readers = new ArrayList<>();

@@ -159,7 +159,9 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
   }
 
   /**
-   * Checks the listeners. Spring calls this method when the listener containers exist, but before any of them has started. The check is not triggered by an application event, because such an event can also come from a child context.
+   * Checks the listeners. Spring calls this method when the listener containers exist, but before
+   * any of them has started. The check is not triggered by an application event, because such an
+   * event can also come from a child context.
    */
   @Override
   public void start() {
@@ -297,8 +299,11 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
 
   /**
    * Whether the container reads the dead-letter topic that follows a listener's retry topics.
- *
- * <p>An old inbox row is pruned only if Kafka cannot redeliver its record to any container that {@link #readers} returns. A dead-letter topic may keep its records forever, and could thus prevent all pruning. {@code readers} therefore omits a dead-letter container. That is safe, because the handler of such a container applies no records.
+   *
+   * <p>An old inbox row is pruned only if Kafka cannot redeliver its record to any container that
+   * {@link #readers} returns. A dead-letter topic may keep its records forever, and could thus
+   * prevent all pruning. {@code readers} therefore omits a dead-letter container. That is safe,
+   * because the handler of such a container applies no records.
    */
   private boolean readsDeadLetters(IdempotentContainer each) {
     String mainId = each.container.getMainListenerId();

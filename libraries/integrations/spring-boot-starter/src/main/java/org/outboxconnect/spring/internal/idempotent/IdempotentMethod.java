@@ -176,7 +176,9 @@ final class IdempotentMethod {
   }
 
   /**
-   * Refuses a batch listener method unless it takes the batch's records, and any headers, as {@code List} parameters. Duplicates have to be removed from the batch before the method is called, and they can be removed only from lists.
+   * Refuses a batch listener method unless it takes the batch's records, and any headers, as {@code
+   * List} parameters. Duplicates have to be removed from the batch before the method is called, and
+   * they can be removed only from lists.
    */
   void requireLists() {
     List<Class<?>> types = List.of(method.getParameterTypes());

@@ -106,7 +106,9 @@ final class InboxAdvice implements MethodInterceptor {
   }
 
   /**
-   * Writes the records' IDs to the inbox, and returns the indexes of the new records. A record can have several IDs: if its topic is configured as a mirror of another topic, it has an ID for each of the two topic names. A record is new if none of its IDs was already in the inbox.
+   * Writes the records' IDs to the inbox, and returns the indexes of the new records. A record can
+   * have several IDs: if its topic is configured as a mirror of another topic, it has an ID for
+   * each of the two topic names. A record is new if none of its IDs was already in the inbox.
    */
   private static int[] recordNew(InboxBinding binding, List<List<UUID>> ids) {
     List<InboxOutcome> outcomes =

@@ -39,7 +39,10 @@ import org.springframework.util.ClassUtils;
  * Connects one {@code @Idempotent} method to its inbox under one consumer name, and derives the IDs
  * under which its records are stored there.
  *
- * @param replays an {@link Inbox} that records nothing here, and only derives the IDs of replayed events. A replay is an operator's request to publish past events again. If a replay is addressed to this consumer, each of its events gets a new inbox ID, so that the consumer applies the event once more
+ * @param replays an {@link Inbox} that records nothing here, and only derives the IDs of replayed
+ *     events. A replay is an operator's request to publish past events again. If a replay is
+ *     addressed to this consumer, each of its events gets a new inbox ID, so that the consumer
+ *     applies the event once more
  */
 record InboxBinding(
     IdempotentMethod method,
@@ -137,7 +140,9 @@ record InboxBinding(
   }
 
   /**
-   * Returns the names under which the inbox may have recorded a topic's records. The first is the topic's own name. A topic can be configured as a <i>mirror</i>, which is a copy of another topic. For a mirror, the second name is that of the original topic.
+   * Returns the names under which the inbox may have recorded a topic's records. The first is the
+   * topic's own name. A topic can be configured as a <i>mirror</i>, which is a copy of another
+   * topic. For a mirror, the second name is that of the original topic.
    */
   Stream<String> namesOf(String topic) {
     return Stream.of(topic, mirroredTopics.getOrDefault(topic, topic)).distinct();
@@ -154,7 +159,10 @@ record InboxBinding(
     List<UUID> ids =
         namesOf(origin.topic()).map(topic -> idIn(topic, key, record, origin)).distinct().toList();
     // Warn if two different records have the same ID, because the second would be skipped as a
-    // duplicate. Records normally count as different if their checksums differ. That test does not work if the ID comes from a business key, which is the value of the id expression of @Idempotent. Two records with the same business key are real duplicates even if their content differs. They therefore count as different only if they go to different listener methods.
+    // duplicate. Records normally count as different if their checksums differ. That test does not
+    // work if the ID comes from a business key, which is the value of the id expression of
+    // @Idempotent. Two records with the same business key are real duplicates even if their content
+    // differs. They therefore count as different only if they go to different listener methods.
     reused.note(
         ids.get(0),
         key == null ? checksum(record) : method.method.hashCode(),
@@ -166,7 +174,9 @@ record InboxBinding(
   }
 
   /**
-   * Whether an earlier release has applied this record, and has stored a truncated ID for it in the inbox. That can happen if the header {@code eventId} looks like a UUID, but has its hyphens in other positions. Releases up to 0.7.0 dropped digits when they parsed such a value.
+   * Whether an earlier release has applied this record, and has stored a truncated ID for it in the
+   * inbox. That can happen if the header {@code eventId} looks like a UUID, but has its hyphens in
+   * other positions. Releases up to 0.7.0 dropped digits when they parsed such a value.
    */
   boolean wasAppliedEarlier(
       ConsumerRecord<?, ?> record, IdempotentContainer container, @Nullable Object[] arguments) {
@@ -216,7 +226,10 @@ record InboxBinding(
   }
 
   private static int checksum(ConsumerRecord<?, ?> record) {
-    // Include the header names in the checksum. Suppose that a listener sends a record back to its topic. The new record can have the same ID, key and value as the original, and so look like a real duplicate. However, the listener usually adds a header, which gives the new record another checksum.
+    // Include the header names in the checksum. Suppose that a listener sends a record back to its
+    // topic. The new record can have the same ID, key and value as the original, and so look like a
+    // real duplicate. However, the listener usually adds a header, which gives the new record
+    // another checksum.
     int headerNames = 0;
     for (Header header : record.headers()) {
       headerNames +=

@@ -142,7 +142,9 @@ final class ListenerAdapters {
           // The exception names no record of this batch, so the whole batch counts as failed.
           throw new ListenerExecutionFailedException(e.getMessage(), partial.getCause());
         }
-        // The rollback has also undone the changes of the records that precede the failed record. But the container's error handler will commit the offsets of those records, so they would be lost. To prevent that, call the listener again for those records.
+        // The rollback has also undone the changes of the records that precede the failed record.
+        // But the container's error handler will commit the offsets of those records, so they would
+        // be lost. To prevent that, call the listener again for those records.
         applyAgain(records, delivery.polledBefore(List.of(failed)), acknowledgment, consumer);
         throw new ListenerExecutionFailedException(
             e.getMessage(),

@@ -17,7 +17,8 @@ import org.springframework.util.ReflectionUtils;
 
 /**
  * Reports {@link Idempotent} listeners that are unsafe, for example because their settings can
- * cause a record to be skipped before it has been applied. This class normally logs each problem. With {@code outbox.strict}, it throws an exception instead. Thread-safe.
+ * cause a record to be skipped before it has been applied. This class normally logs each problem.
+ * With {@code outbox.strict}, it throws an exception instead. Thread-safe.
  */
 final class ListenerChecks {
   private final ListableBeanFactory beans;

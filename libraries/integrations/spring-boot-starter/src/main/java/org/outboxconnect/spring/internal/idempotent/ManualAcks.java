@@ -31,13 +31,23 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
- * Removes the inbox rows of the records that an {@code @Idempotent} listener method has not acknowledged. It applies to listener containers with a manual ack mode.
+ * Removes the inbox rows of the records that an {@code @Idempotent} listener method has not
+ * acknowledged. It applies to listener containers with a manual ack mode.
  *
- * <p>A record's inbox row is written before the method is called, in the method's transaction. If the row stayed although the method had not acknowledged the record, a redelivery would be skipped as a duplicate. Without the row, the redelivered record is applied again.
+ * <p>A record's inbox row is written before the method is called, in the method's transaction. If
+ * the row stayed although the method had not acknowledged the record, a redelivery would be skipped
+ * as a duplicate. Without the row, the redelivered record is applied again.
  *
- * <p>The method's own writes commit whether or not it acknowledges. A rollback would be wrong, because the method may acknowledge later, or may acknowledge only every nth record. The record would then not be redelivered, and the writes would be lost.
+ * <p>The method's own writes commit whether or not it acknowledges. A rollback would be wrong,
+ * because the method may acknowledge later, or may acknowledge only every nth record. The record
+ * would then not be redelivered, and the writes would be lost.
  *
- * <p>The row is normally removed within the transaction. But suppose that the application has registered a transaction callback, which acknowledges the record after the method has returned. If the method's writes committed without the row, a crash after the commit would cause those writes to be repeated. So if the application has registered any callback, the row commits together with the writes. It is removed after the transaction, if the record is still unacknowledged.
+ * <p>The row is normally removed within the transaction. But suppose that the application has
+ * registered a transaction callback, which acknowledges the record after the method has returned.
+ * If the method's writes committed without the row, a crash after the commit would cause those
+ * writes to be repeated. So if the application has registered any callback, the row commits
+ * together with the writes. It is removed after the transaction, if the record is still
+ * unacknowledged.
  */
 final class ManualAcks {
   private static final Log LOG = LogFactory.getLog(ManualAcks.class);
@@ -62,9 +72,13 @@ final class ManualAcks {
   private final boolean takesAcknowledgment;
 
   /**
-   * Whether the inbox rows of unacknowledged records are removed. They are removed if the method has an {@code Acknowledgment} parameter.
- *
- * <p>A method can also get the acknowledgment from a parameter with the message headers. But such a method may take the headers for another purpose, never acknowledge, and rely on the inbox rows to skip redelivered records. Its rows are therefore removed only with {@code outbox.strict=true}.
+   * Whether the inbox rows of unacknowledged records are removed. They are removed if the method
+   * has an {@code Acknowledgment} parameter.
+   *
+   * <p>A method can also get the acknowledgment from a parameter with the message headers. But such
+   * a method may take the headers for another purpose, never acknowledge, and rely on the inbox
+   * rows to skip redelivered records. Its rows are therefore removed only with {@code
+   * outbox.strict=true}.
    */
   private final boolean removesRows;
 
@@ -151,7 +165,9 @@ final class ManualAcks {
         rollBack(ids, acknowledged);
       }
     } else if (remove(List.of(UUID.randomUUID()))) {
-      // A callback may still acknowledge, so remove the rows only after the callbacks. The condition above deletes a random ID as a test. That changes nothing, but proves that the database role may delete rows, and that no SQL error has aborted the transaction.
+      // A callback may still acknowledge, so remove the rows only after the callbacks. The
+      // condition above deletes a random ID as a test. That changes nothing, but proves that the
+      // database role may delete rows, and that no SQL error has aborted the transaction.
       delivery.afterCallbacks(() -> removeAfterCallbacks(delivery, ids));
     } else {
       rollBack(ids, acknowledged);
@@ -159,7 +175,10 @@ final class ManualAcks {
   }
 
   /**
-   * Handles the case that an SQL error has aborted the transaction, but the listener method has caught the error and returned normally. If the listener method was given one record, the transaction is marked for rollback. If it was given a batch and has acknowledged a part of it, an exception reports the first unacknowledged record as the failed record.
+   * Handles the case that an SQL error has aborted the transaction, but the listener method has
+   * caught the error and returned normally. If the listener method was given one record, the
+   * transaction is marked for rollback. If it was given a batch and has acknowledged a part of it,
+   * an exception reports the first unacknowledged record as the failed record.
    */
   private static void rollBack(List<List<UUID>> ids, int acknowledged) {
     if (ids.size() == 1) {
@@ -185,7 +204,9 @@ final class ManualAcks {
    * when the method's transaction has committed, and its callbacks have run.
    */
   private void removeAfterCallbacks(Delivery delivery, List<List<UUID>> ids) {
-    // A call of nack(index, sleep) in the listener method rolls the transaction back, but the same call in a transaction callback comes too late for that. The records before the index then stay applied, so they keep their inbox rows like acknowledged records.
+    // A call of nack(index, sleep) in the listener method rolls the transaction back, but the same
+    // call in a transaction callback comes too late for that. The records before the index then
+    // stay applied, so they keep their inbox rows like acknowledged records.
     int acknowledged = Math.max(delivery.acknowledged(), delivery.beforeRejected().size());
     if (acknowledged >= ids.size()) {
       return;
@@ -207,7 +228,10 @@ final class ManualAcks {
   }
 
   /**
-   * Removes inbox rows, and throws if the current database has none of them. The rows can be missing with a routing data source, which selects the database by the current tenant. The application may have cleared the current tenant after the listener method's transaction, so that the new transaction runs in another database.
+   * Removes inbox rows, and throws if the current database has none of them. The rows can be
+   * missing with a routing data source, which selects the database by the current tenant. The
+   * application may have cleared the current tenant after the listener method's transaction, so
+   * that the new transaction runs in another database.
    */
   private void removeExisting(List<UUID> ids) {
     if (!ids.isEmpty() && !inbox.record(ids).contains(InboxOutcome.DUPLICATE)) {
@@ -231,9 +255,11 @@ final class ManualAcks {
 
   /**
    * Removes inbox rows, and returns false if an earlier SQL error has aborted the transaction.
- *
- * <p>The DELETE privilege is normally checked at startup, but that is not possible for a tenant's database behind a routing data source. So if the database denies the DELETE here, this method remembers the denial and throws. When the record is then retried, no removal is attempted, so the record keeps its inbox
-   * row.
+   *
+   * <p>The DELETE privilege is normally checked at startup, but that is not possible for a tenant's
+   * database behind a routing data source. So if the database denies the DELETE here, this method
+   * remembers the denial and throws. When the record is then retried, no removal is attempted, so
+   * the record keeps its inbox row.
    */
   private boolean remove(List<UUID> ids) {
     try {
@@ -253,8 +279,10 @@ final class ManualAcks {
 
   /**
    * Writes the inbox rows of records that were acknowledged only after their rows had been removed.
-   * It uses a new transaction. If the calling thread is already in a transaction, it writes nothing, because the new transaction could have to wait for an inbox row or a connection that the open transaction holds. A failure is only logged,
-   * because it must not prevent the acknowledgment.
+   * It uses a new transaction. If the calling thread is already in a transaction, it writes
+   * nothing, because the new transaction could have to wait for an inbox row or a connection that
+   * the open transaction holds. A failure is only logged, because it must not prevent the
+   * acknowledgment.
    */
   private void recordLate(List<UUID> ids) {
     try {

@@ -13,9 +13,17 @@ import org.outboxconnect.spring.internal.ConsumerStates;
 import org.springframework.kafka.support.TopicPartitionOffset;
 
 /**
- * Finds pairs of listeners that share a Kafka group, or a consumer name in the inbox. Each listener of such a pair misses the records that the other has applied: <ul> <li>If the listeners share a group, Kafka delivers each record to only one of them. <li>If they share a consumer name, the inbox treats a record as a duplicate once either of them has applied it. </ul>
+ * Finds pairs of listeners that share a Kafka group, or a consumer name in the inbox. Each listener
+ * of such a pair misses the records that the other has applied:
  *
- * <p>A shared name is harmless unless the listeners also share a topic, because a record's ID in the inbox depends on the record's topic.
+ * <ul>
+ *   <li>If the listeners share a group, Kafka delivers each record to only one of them.
+ *   <li>If they share a consumer name, the inbox treats a record as a duplicate once either of them
+ *       has applied it.
+ * </ul>
+ *
+ * <p>A shared name is harmless unless the listeners also share a topic, because a record's ID in
+ * the inbox depends on the record's topic.
  */
 final class SharedNames {
   private static final Pattern FIXED_START = Pattern.compile("\\^?([\\w.-]*)(?![?*{])");

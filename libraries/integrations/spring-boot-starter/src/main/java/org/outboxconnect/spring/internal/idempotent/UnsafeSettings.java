@@ -25,9 +25,13 @@ import org.springframework.kafka.listener.adapter.RecordMessagingMessageListener
 import org.springframework.transaction.interceptor.TransactionInterceptor;
 
 /**
- * Finds the settings with which an inbox row could be committed although the listener's work is incomplete. A redelivery of the record would then be skipped as a duplicate, so the work would never be completed.
+ * Finds the settings with which an inbox row could be committed although the listener's work is
+ * incomplete. A redelivery of the record would then be skipped as a duplicate, so the work would
+ * never be completed.
  *
- * <p>This class lists the container properties and listener adapters that the integration tests {@code ListenerModesIT} and {@code IdempotentIT} cover. It reports the use of any other property or adapter, including those that a later version of Spring Kafka adds.
+ * <p>This class lists the container properties and listener adapters that the integration tests
+ * {@code ListenerModesIT} and {@code IdempotentIT} cover. It reports the use of any other property
+ * or adapter, including those that a later version of Spring Kafka adds.
  */
 final class UnsafeSettings {
   private static final Set<String> PROVEN_PROPERTIES =
@@ -84,7 +88,8 @@ final class UnsafeSettings {
     if (Singletons.anyMatch(beans, KafkaOperations.class, each -> each.isTransactional())
         || Singletons.anyMatch(beans, ProducerFactory.class, each -> each.transactionCapable())) {
       // The application has a transactional KafkaTemplate or producer factory. A template's Kafka
-      // transaction commits after the database transaction, so it can still abort when the inbox row is already committed. The listener's sends are then lost.
+      // transaction commits after the database transaction, so it can still abort when the inbox
+      // row is already committed. The listener's sends are then lost.
       problems.add(KAFKA_TRANSACTIONS);
     }
     if (Stream.of(properties.getAdviceChain()).anyMatch(TransactionInterceptor.class::isInstance)) {

@@ -7,7 +7,10 @@ import java.util.stream.Collectors;
 import org.outboxconnect.client.consumer.InboxMessage;
 
 /**
- * During a redrive, passes each dead letter to the listeners of its original topic. A {@link Subscription} is a set of topics together with their listeners. The given subscriptions belong to one consumer group, and so share one dead-letter topic. The dead-letter topic therefore mixes the messages of all these subscriptions, and each message has to be routed to its own subscription.
+ * During a redrive, passes each dead letter to the listeners of its original topic. A {@link
+ * Subscription} is a set of topics together with their listeners. The given subscriptions belong to
+ * one consumer group, and so share one dead-letter topic. The dead-letter topic therefore mixes the
+ * messages of all these subscriptions, and each message has to be routed to its own subscription.
  */
 record ByTopic(List<Subscription> subscriptions) implements Dispatch {
 

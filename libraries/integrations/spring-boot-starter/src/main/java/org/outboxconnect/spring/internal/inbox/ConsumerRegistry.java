@@ -149,9 +149,15 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
    * Decides what to do after a failure. The listener annotation's attributes {@code retryOn},
    * {@code waitOn} and {@code deadLetterOn} take precedence over the failure policy.
    *
-   * <p>Deserialization can fail because the payload is invalid, or because a service such as a schema registry is down. In both cases, a {@link DeserializationFailure} wraps the deserializer's own exception. The attributes are first matched against that inner exception. If none matches, they are matched against the wrapper, unless the policy says to wait.
- *
- * <p>For example, suppose that {@code deadLetterOn} matches the wrapper, in order to dead-letter invalid payloads. During an outage of the schema registry, the policy says to wait. The attribute is then not applied to the wrapper, so valid events wait instead of becoming dead letters.
+   * <p>Deserialization can fail because the payload is invalid, or because a service such as a
+   * schema registry is down. In both cases, a {@link DeserializationFailure} wraps the
+   * deserializer's own exception. The attributes are first matched against that inner exception. If
+   * none matches, they are matched against the wrapper, unless the policy says to wait.
+   *
+   * <p>For example, suppose that {@code deadLetterOn} matches the wrapper, in order to dead-letter
+   * invalid payloads. During an outage of the schema registry, the policy says to wait. The
+   * attribute is then not applied to the wrapper, so valid events wait instead of becoming dead
+   * letters.
    */
   static FailureAction action(
       Dispatch dispatch, FailurePolicy policy, InboxMessage message, Throwable failure) {

@@ -23,7 +23,8 @@ final class DeadLetterTopics {
 
   /**
    * Waits for the brokers, then creates the subscription's dead-letter topic unless it exists. If
-   * Kafka refuses to create the topic, this method only logs a warning. It does not have to throw, because the consumer starts next, and fails if the topic is missing.
+   * Kafka refuses to create the topic, this method only logs a warning. It does not have to throw,
+   * because the consumer starts next, and fails if the topic is missing.
    */
   static void create(Subscription subscription) throws InterruptedException {
     String topic = subscription.deadLetterTopic();

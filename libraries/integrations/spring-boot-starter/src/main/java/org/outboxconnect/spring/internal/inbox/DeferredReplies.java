@@ -19,12 +19,16 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Defers the reply of a {@code @SendTo} listener until the inbox transaction has committed. The <i>inbox transaction</i> is the database transaction that records the consumed event in the inbox. The listener runs inside that transaction.
+ * Defers the reply of a {@code @SendTo} listener until the inbox transaction has committed. The
+ * <i>inbox transaction</i> is the database transaction that records the consumed event in the
+ * inbox. The listener runs inside that transaction.
  *
- * <p>Spring Kafka sends a reply as soon as the listener method returns. For a listener without an inbox, the listener's transaction has committed by then. The inbox transaction, however, is still open and can still roll back.
+ * <p>Spring Kafka sends a reply as soon as the listener method returns. For a listener without an
+ * inbox, the listener's transaction has committed by then. The inbox transaction, however, is still
+ * open and can still roll back.
  *
- * <p>A reply to a topic that {@code outbox.kafka.topics} lists is not deferred, because it is written to
- * the outbox in the inbox transaction.
+ * <p>A reply to a topic that {@code outbox.kafka.topics} lists is not deferred, because it is
+ * written to the outbox in the inbox transaction.
  */
 final class DeferredReplies implements MethodInterceptor {
 

@@ -6,7 +6,10 @@ import org.outboxconnect.client.consumer.FailureAction;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.MessageHandler;
 
-/** Passes a message to the listener methods of one consumer. It also tells the consumer which transactions, threading and failure handling those listeners need. */
+/**
+ * Passes a message to the listener methods of one consumer. It also tells the consumer which
+ * transactions, threading and failure handling those listeners need.
+ */
 interface Dispatch extends MessageHandler {
 
   /**

@@ -165,9 +165,12 @@ final class EventRoutes {
   }
 
   /**
-   * Finds the old name of an event type that has been reused for another event class. An event class lists its old names in {@code @AggregateEvent.formerTypes}.
- *
- * <p>Suppose that this listener method takes the class {@code OrderPlaced}, which has the old name {@code OrderCreated}. If the other listener method deserializes {@code OrderCreated} events of the same topic into a different event class, the result is {@code OrderCreated}.
+   * Finds the old name of an event type that has been reused for another event class. An event
+   * class lists its old names in {@code @AggregateEvent.formerTypes}.
+   *
+   * <p>Suppose that this listener method takes the class {@code OrderPlaced}, which has the old
+   * name {@code OrderCreated}. If the other listener method deserializes {@code OrderCreated}
+   * events of the same topic into a different event class, the result is {@code OrderCreated}.
    */
   Optional<String> reusedFormerType(EventRoutes other) {
     return classes.entrySet().stream()

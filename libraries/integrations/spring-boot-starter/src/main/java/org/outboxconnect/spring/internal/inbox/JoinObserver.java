@@ -32,12 +32,14 @@ import org.springframework.util.ReflectionUtils;
 /**
  * Reports to the {@link ListenerGuard} which database and isolation level a transactional method or
  * a transaction template requests. An inbox listener runs in a transaction that the starter has
- * already begun, and the methods and templates that the listener calls join that transaction. The guard fails the listener if that transaction cannot provide the requested database or isolation level.
+ * already begun, and the methods and templates that the listener calls join that transaction. The
+ * guard fails the listener if that transaction cannot provide the requested database or isolation
+ * level.
  *
- * <p>Spring has no callback for joining a transaction, so this class wraps the attribute sources of the
- * application's transaction interceptors, and the transaction managers of its templates. Spring's
- * setting {@code validateExistingTransaction} is not an alternative, because it would affect the
- * application's other transactions too.
+ * <p>Spring has no callback for joining a transaction, so this class wraps the attribute sources of
+ * the application's transaction interceptors, and the transaction managers of its templates.
+ * Spring's setting {@code validateExistingTransaction} is not an alternative, because it would
+ * affect the application's other transactions too.
  */
 final class JoinObserver implements BeanPostProcessor {
 
@@ -95,7 +97,9 @@ final class JoinObserver implements BeanPostProcessor {
   }
 
   /**
-   * Whether the bean is a Spring Data repository factory. For such a factory bean, {@link #install} requests and inspects the repository that the bean produces. It does not request the products of other factory beans, because the request might create an object that does not exist yet.
+   * Whether the bean is a Spring Data repository factory. For such a factory bean, {@link #install}
+   * requests and inspects the repository that the bean produces. It does not request the products
+   * of other factory beans, because the request might create an object that does not exist yet.
    */
   private static boolean isRepositoryFactory(Object bean) {
     return ClassUtils.getAllInterfacesAsSet(bean).stream()

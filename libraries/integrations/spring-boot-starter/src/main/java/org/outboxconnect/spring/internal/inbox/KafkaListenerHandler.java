@@ -61,7 +61,8 @@ final class KafkaListenerHandler implements Dispatch {
     } catch (ListenerExecutionFailedException e) {
       Throwable thrown = e.getCause();
       // Rethrow the failure, unless noRollbackFor in the listener's @Transactional names the
-      // exception. A MessagingException or ConversionException comes from converting the method's arguments. The listener method has not run in that case, so the failure is always rethrown.
+      // exception. A MessagingException or ConversionException comes from converting the method's
+      // arguments. The listener method has not run in that case, so the failure is always rethrown.
       if (thrown == null
           || thrown instanceof MessagingException
           || thrown instanceof ConversionException

@@ -63,7 +63,9 @@ final class ListenerContexts {
   /**
    * Returns one context that opens all {@code MessageContext} beans, and then selects the
    * transaction attributes of the message's listener. The result is null if there are no such beans
-   * and all listeners use the default attributes. A null result lets the consumer apply a whole poll in one transaction. With any context, even one that does nothing, the consumer would need a transaction for each record.
+   * and all listeners use the default attributes. A null result lets the consumer apply a whole
+   * poll in one transaction. With any context, even one that does nothing, the consumer would need
+   * a transaction for each record.
    */
   @Nullable MessageContext of(Dispatch dispatch) {
     List<MessageContext> contexts =

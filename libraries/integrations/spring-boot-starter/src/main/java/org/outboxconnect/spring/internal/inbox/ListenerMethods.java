@@ -16,7 +16,9 @@ record ListenerMethods(List<ListenerMethod> methods) implements Dispatch {
 
   /**
    * Checks the listener methods against each other. Methods that receive the same message must
-   * request the same transaction attributes. In addition, the name of an event type must not be reused. An event class can list the earlier names of its type in {@code formerTypes}, and no method may deserialize events with one of those names into a different class.
+   * request the same transaction attributes. In addition, the name of an event type must not be
+   * reused. An event class can list the earlier names of its type in {@code formerTypes}, and no
+   * method may deserialize events with one of those names into a different class.
    */
   void requireConsistency(BiPredicate<ListenerTransaction, ListenerTransaction> isSame) {
     for (ListenerMethod first : methods) {

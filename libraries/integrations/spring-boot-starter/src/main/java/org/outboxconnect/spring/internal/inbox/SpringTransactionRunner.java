@@ -128,7 +128,10 @@ final class SpringTransactionRunner implements TransactionRunner {
   }
 
   /**
-   * Lets the {@link ListenerGuard} observe the application's transactional beans. The guard can then fail a listener that calls such a bean, if the bean requests a database or an isolation level that the listener's transaction cannot provide. Call this method once, when the first listener is registered.
+   * Lets the {@link ListenerGuard} observe the application's transactional beans. The guard can
+   * then fail a listener that calls such a bean, if the bean requests a database or an isolation
+   * level that the listener's transaction cannot provide. Call this method once, when the first
+   * listener is registered.
    */
   void observeTransactionalBeans() {
     if (beans instanceof ConfigurableBeanFactory factory) {

@@ -8,7 +8,11 @@ import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
  * Detects that this service is about to use an outbox that another service has created. The check
- * applies only to an outbox in a schema outside this service's search path. <p>If two services shared an outbox, the relay of each service would also read the records of the other service. The relay does not know the other service's topics, so it would park those records instead of publishing them.
+ * applies only to an outbox in a schema outside this service's search path.
+ *
+ * <p>If two services shared an outbox, the relay of each service would also read the records of the
+ * other service. The relay does not know the other service's topics, so it would park those records
+ * instead of publishing them.
  *
  * <p>A service is identified by the first schema of its search path. When the starter creates the
  * outbox, it records that schema in an SQL comment on the index {@code outbox_pkey}, because every

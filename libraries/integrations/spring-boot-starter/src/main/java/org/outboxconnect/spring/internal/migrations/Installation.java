@@ -29,7 +29,10 @@ final class Installation {
   private static final Log LOG = LogFactory.getLog(Installation.class);
 
   /**
-   * Checks that the outbox's append function exists. The query does not look for the table, because the writer calls only functions, and the functions can exist without the table. Suppose that an application's own table has been adopted, so that it forwards its inserts to an outbox. If that table is dropped later, its write functions remain.
+   * Checks that the outbox's append function exists. The query does not look for the table, because
+   * the writer calls only functions, and the functions can exist without the table. Suppose that an
+   * application's own table has been adopted, so that it forwards its inserts to an outbox. If that
+   * table is dropped later, its write functions remain.
    */
   private static final String HAS_WRITE_FUNCTION =
       """
@@ -70,7 +73,10 @@ final class Installation {
   }
 
   private void noteUnreadable(DataAccessException cause) {
-    // An unreadable database normally causes only a warning here, because an application that runs no migrations may start before its database is available. However, the start fails if migrations are enabled and outbox.migrations.schema is set. An outbox and an inbox may already exist elsewhere, and the migrations could create second ones in that schema.
+    // An unreadable database normally causes only a warning here, because an application that runs
+    // no migrations may start before its database is available. However, the start fails if
+    // migrations are enabled and outbox.migrations.schema is set. An outbox and an inbox may
+    // already exist elsewhere, and the migrations could create second ones in that schema.
     isReadable = false;
     if (preferredSchema != null && properties.getMigrations().isEnabled()) {
       throw new IllegalStateException(
@@ -97,8 +103,10 @@ final class Installation {
   /**
    * Works like {@link #locate}, but locates the outbox or the inbox only if the database has
    * exactly one installation of it. This method is for an R2DBC application, whose own connections
-   * may have a different search path from this class's JDBC connection. If there are several installations, this method therefore cannot tell which one the application uses, and chooses none. It does not fall back to the installation in the
-   * schema {@code outbox_connect}, because that installation may belong to another service.
+   * may have a different search path from this class's JDBC connection. If there are several
+   * installations, this method therefore cannot tell which one the application uses, and chooses
+   * none. It does not fall back to the installation in the schema {@code outbox_connect}, because
+   * that installation may belong to another service.
    */
   void locateUnlessSeveral() {
     if (homes(SchemaScripts.OUTBOX).size() == 1) {
@@ -110,9 +118,13 @@ final class Installation {
   }
 
   /**
-   * Whether the outbox and the inbox still have to be installed for the first time. That is true if the database has neither of them.
- *
- * <p>A first installation can also be half finished, because it commits the outbox before the inbox. Another instance of the application may be between the two commits, or may have crashed between them. The result is therefore also true if the database has no inbox, but has an outbox of the latest schema version on the search path.
+   * Whether the outbox and the inbox still have to be installed for the first time. That is true if
+   * the database has neither of them.
+   *
+   * <p>A first installation can also be half finished, because it commits the outbox before the
+   * inbox. Another instance of the application may be between the two commits, or may have crashed
+   * between them. The result is therefore also true if the database has no inbox, but has an outbox
+   * of the latest schema version on the search path.
    */
   boolean isFirstUnfinished() {
     Placement outbox = Placement.read(jdbc, SchemaScripts.OUTBOX);

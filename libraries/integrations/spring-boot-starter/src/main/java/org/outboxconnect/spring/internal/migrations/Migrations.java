@@ -63,7 +63,10 @@ public final class Migrations implements InitializingBean {
   private volatile boolean hasChangedOutbox;
 
   /**
-   * Whether the application sets {@code outbox.migrations.schema} but not {@code outbox.inbox.schema}. The starter then chooses the inbox's schema itself, and looks only at the application's primary database to do so. If the application has further databases, {@link #requireSamePlace} therefore checks that the choice suits each of them too.
+   * Whether the application sets {@code outbox.migrations.schema} but not {@code
+   * outbox.inbox.schema}. The starter then chooses the inbox's schema itself, and looks only at the
+   * application's primary database to do so. If the application has further databases, {@link
+   * #requireSamePlace} therefore checks that the choice suits each of them too.
    */
   private volatile boolean isInboxPlaced;
 
@@ -124,7 +127,9 @@ public final class Migrations implements InitializingBean {
       Optional<FirstService> ofNewOutbox = installation.firstService().filter(own -> !own.check());
       if (properties.getMigrations().isEnabled()) {
         migrateOutbox(ofNewOutbox.map(FirstService::record).orElse(NO_FOLLOW_UP));
-        // Two services must not share an outbox. The check above found no outbox, but another service may have created one before this service's migration ran. So check again which service has created the outbox.
+        // Two services must not share an outbox. The check above found no outbox, but another
+        // service may have created one before this service's migration ran. So check again which
+        // service has created the outbox.
         ofNewOutbox.ifPresent(FirstService::check);
         migrateInbox(dataSource);
       }
@@ -223,7 +228,10 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * Throws if a further database of the application has its inbox in a different schema than the primary database. An application uses the same inbox schema in all its databases. Without this check, the application would start a second, empty inbox in the further database, and would not recognize duplicates of the events that the existing inbox has recorded.
+   * Throws if a further database of the application has its inbox in a different schema than the
+   * primary database. An application uses the same inbox schema in all its databases. Without this
+   * check, the application would start a second, empty inbox in the further database, and would not
+   * recognize duplicates of the events that the existing inbox has recorded.
    */
   // The comparison with == is intended. It skips the primary data source, which needs no check
   // because the inbox schema was chosen for that database.
@@ -282,7 +290,9 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * Whether the installed version has everything that the starter uses. If so, and the upgrade of the schema fails, the caller logs a warning and lets the application start. Moving to a newer version of the starter must not require a database administrator.
+   * Whether the installed version has everything that the starter uses. If so, and the upgrade of
+   * the schema fails, the caller logs a warning and lets the application start. Moving to a newer
+   * version of the starter must not require a database administrator.
    */
   private static boolean worksWithoutUpgrade(
       DataSource database, SchemaScripts scripts, @Nullable String schema) {

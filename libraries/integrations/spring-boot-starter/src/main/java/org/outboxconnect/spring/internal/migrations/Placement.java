@@ -68,7 +68,11 @@ record Placement(SchemaPart part, Map<String, Integer> versions, List<String> pa
   }
 
   /**
-   * Throws if the migrations would create a second outbox or inbox. {@code preferred} is the schema that {@code outbox.migrations.schema} names. Suppose that this application has used an outbox in schema A, and that the property is then set or changed to schema B. If {@link #found} does not find the outbox in A, the migrations would create a new one in B, and the application would stop using the old one.
+   * Throws if the migrations would create a second outbox or inbox. {@code preferred} is the schema
+   * that {@code outbox.migrations.schema} names. Suppose that this application has used an outbox
+   * in schema A, and that the property is then set or changed to schema B. If {@link #found} does
+   * not find the outbox in A, the migrations would create a new one in B, and the application would
+   * stop using the old one.
    */
   void requireNoSecond(String preferred) {
     boolean wouldInstall = found().isEmpty() && !homes().contains(preferred);
@@ -107,7 +111,8 @@ record Placement(SchemaPart part, Map<String, Integer> versions, List<String> pa
   /**
    * Returns the schema of the installation that the application uses if no property names a schema.
    * That is the first installation on the search path or, failing that, the installation in {@code
-   * outbox_connect}. An installation in any other schema is ignored, because it may belong to another service.
+   * outbox_connect}. An installation in any other schema is ignored, because it may belong to
+   * another service.
    */
   Optional<String> found() {
     return onPath().or(() -> Optional.of(Installations.OWN_SCHEMA).filter(homes()::contains));

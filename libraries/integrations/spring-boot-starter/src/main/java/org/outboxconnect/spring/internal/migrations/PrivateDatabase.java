@@ -50,7 +50,11 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
   private static final Pattern ADDRESS = Pattern.compile("[^,:/\\s]+|\\[[^,]+]");
 
   /**
-   * Derives the address from the application's settings, if possible. Besides its R2DBC settings, the application may have JDBC settings, for example for Flyway. This method prefers the R2DBC settings, because they are certain to have the application's search path. It also prefers the login role of the R2DBC settings, so that this role owns the objects that the migrations create.
+   * Derives the address from the application's settings, if possible. Besides its R2DBC settings,
+   * the application may have JDBC settings, for example for Flyway. This method prefers the R2DBC
+   * settings, because they are certain to have the application's search path. It also prefers the
+   * login role of the R2DBC settings, so that this role owns the objects that the migrations
+   * create.
    */
   public static Optional<PrivateDatabase> of(ApplicationContext context) {
     // Check for both classes. R2DBC can be present without OptionsCapableConnectionFactory, because
@@ -71,7 +75,8 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
     Properties driver = new Properties();
     driver.setProperty("ApplicationName", "outbox-housekeeping");
     driver.setProperty("loginTimeout", "10");
-    // Disable named prepared statements. Behind a pooler such as PgBouncer in transaction mode, clients share server connections, so the names of their statements collide.
+    // Disable named prepared statements. Behind a pooler such as PgBouncer in transaction mode,
+    // clients share server connections, so the names of their statements collide.
     driver.setProperty("prepareThreshold", "0");
     source.setConnectionProperties(driver);
     return source;

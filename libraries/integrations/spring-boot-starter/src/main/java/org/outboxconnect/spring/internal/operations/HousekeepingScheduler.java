@@ -24,11 +24,13 @@ import org.springframework.context.SmartLifecycle;
  * Schedules the housekeeping jobs, so that in each interval only one instance of the application
  * runs each job. An instance runs one job at a time, and uses one connection.
  *
- * <p>All instances wake at the same moments, which are the multiples of the interval since the epoch. Each instance then tries to take the advisory lock of each due job. The instance that gets a lock holds it for two seconds, so that an instance that wakes slightly later also fails to get it. The lock's holder then releases the lock and runs the job.
+ * <p>All instances wake at the same moments, which are the multiples of the interval since the
+ * epoch. Each instance then tries to take the advisory lock of each due job. The instance that gets
+ * a lock holds it for two seconds, so that an instance that wakes slightly later also fails to get
+ * it. The lock's holder then releases the lock and runs the job.
  *
- * <p>If the
- * instances' clocks differ by more than two seconds, or if a long job has delayed an instance, a
- * job can run twice, which is harmless.
+ * <p>If the instances' clocks differ by more than two seconds, or if a long job has delayed an
+ * instance, a job can run twice, which is harmless.
  */
 final class HousekeepingScheduler implements SmartLifecycle {
 
@@ -90,7 +92,10 @@ final class HousekeepingScheduler implements SmartLifecycle {
     }
   }
 
-  /** Waits until at least one job is due, and runs the due jobs whose lock this instance gets. Returns the time at which the wait ended. */
+  /**
+   * Waits until at least one job is due, and runs the due jobs whose lock this instance gets.
+   * Returns the time at which the wait ended.
+   */
   private long runNext(long since, long holdMillis) throws InterruptedException {
     long next = jobs.stream().mapToLong(job -> job.nextRunAfter(since)).min().orElseThrow();
     Thread.sleep(Math.max(0, next - System.currentTimeMillis()));

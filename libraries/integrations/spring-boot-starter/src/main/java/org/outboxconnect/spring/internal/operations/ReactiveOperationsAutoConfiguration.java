@@ -61,7 +61,9 @@ public final class ReactiveOperationsAutoConfiguration {
             true,
             RelayProperties.isEmbedded(context.getEnvironment()));
     // Unless outbox.migrations.schema is set, the migrations only create a missing installation,
-    // and never upgrade an existing one. Without that setting, the application also starts if the migrations fail. Both rules keep compatibility with earlier releases of the starter, which start an R2DBC application without accessing its database.
+    // and never upgrade an existing one. Without that setting, the application also starts if the
+    // migrations fail. Both rules keep compatibility with earlier releases of the starter, which
+    // start an R2DBC application without accessing its database.
     return properties.getMigrations().getSchema() == null ? migrations.unrequested() : migrations;
   }
 

@@ -70,7 +70,11 @@ final class Binders {
   }
 
   /**
-   * Raises {@code max.request.size} to the largest value that any binding configures. A binding can override the producer settings of its binder, and the relay normally learns those overrides at the binding's first send. The running relay can then still switch to the binding's security settings, but it cannot change its size limit. That limit therefore has to be known before the relay starts.
+   * Raises {@code max.request.size} to the largest value that any binding configures. A binding can
+   * override the producer settings of its binder, and the relay normally learns those overrides at
+   * the binding's first send. The running relay can then still switch to the binding's security
+   * settings, but it cannot change its size limit. That limit therefore has to be known before the
+   * relay starts.
    */
   private static void addSizesOfBindings(ApplicationContext context, Map<String, Object> settings) {
     Binder.get(context.getEnvironment())

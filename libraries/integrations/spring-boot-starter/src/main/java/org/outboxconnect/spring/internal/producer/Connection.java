@@ -43,7 +43,8 @@ record Connection(String name, Map<String, Object> settings) {
   /**
    * Returns the TLS and SASL settings. {@link ReplacedProducer} compares them to choose the
    * settings with which the relay connects. Of two producers that use the same brokers, the
-   * producer with more of these settings is more likely to have every setting that the brokers require.
+   * producer with more of these settings is more likely to have every setting that the brokers
+   * require.
    */
   Map<String, String> security() {
     Map<String, String> security = new HashMap<>();

@@ -63,9 +63,11 @@ final class OutboxTopics {
 
   /**
    * Ensures that a topic to which Spring Kafka sends a listener's retries is not captured, even if
-   * it matches a pattern in {@code outbox.kafka.topics}. Throws if that property lists the topic by its exact name.
- *
- * <p>By default, the outbox gives each record a new event ID. If a retry went through the outbox, the inbox would take it for a new event, so the original event could be applied twice.
+   * it matches a pattern in {@code outbox.kafka.topics}. Throws if that property lists the topic by
+   * its exact name.
+   *
+   * <p>By default, the outbox gives each record a new event ID. If a retry went through the outbox,
+   * the inbox would take it for a new event, so the original event could be applied twice.
    */
   void excludeRetryTopic(String topic) {
     retryTopics.add(topic);

@@ -11,7 +11,8 @@ import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.util.ObjectUtils;
 
 /**
- * Makes the application's Kafka producers write a record to the outbox if the record's topic is listed in {@code outbox.kafka.topics}.
+ * Makes the application's Kafka producers write a record to the outbox if the record's topic is
+ * listed in {@code outbox.kafka.topics}.
  */
 @AutoConfiguration
 @ConditionalOnClass(name = "org.springframework.kafka.core.KafkaTemplate")
@@ -32,8 +33,11 @@ public final class ProducerAutoConfiguration {
   }
 
   /**
-   * Passes the producer factories of Spring Cloud Stream's bindings to {@link ProducerHooks}, so that their producers also use the outbox for the listed topics. A binder that is configured with its own environment runs in a separate application context, and needs the customizer bean there. The file {@code META-INF/shared.beans} lists the customizer's
-   * type, which makes Spring Cloud Stream share the customizer bean with that context.
+   * Passes the producer factories of Spring Cloud Stream's bindings to {@link ProducerHooks}, so
+   * that their producers also use the outbox for the listed topics. A binder that is configured
+   * with its own environment runs in a separate application context, and needs the customizer bean
+   * there. The file {@code META-INF/shared.beans} lists the customizer's type, which makes Spring
+   * Cloud Stream share the customizer bean with that context.
    */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(

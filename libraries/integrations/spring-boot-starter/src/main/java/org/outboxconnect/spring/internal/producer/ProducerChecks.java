@@ -102,7 +102,9 @@ record ProducerChecks(ProducerHooks hooks, ConfigurableApplicationContext contex
   }
 
   /**
-   * Returns the reason why this producer's records cannot go through the outbox, or an empty result if they can. Records that go through the outbox are sent to Kafka by the relay instead of the producer. One possible reason is therefore a producer setting that the relay does not support.
+   * Returns the reason why this producer's records cannot go through the outbox, or an empty result
+   * if they can. Records that go through the outbox are sent to Kafka by the relay instead of the
+   * producer. One possible reason is therefore a producer setting that the relay does not support.
    */
   static Optional<String> refusal(Connection producer, Consumer<Connection> furtherCheck) {
     try {

@@ -28,9 +28,13 @@ import org.springframework.kafka.core.RoutingKafkaTemplate;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Finds the application's producer factories, and <i>hooks</i> each of them. To hook a factory is to add a {@link Routing} to it. The factory's producers then write a record to the outbox instead of Kafka if its topic is listed in {@code outbox.kafka.topics}.
+ * Finds the application's producer factories, and <i>hooks</i> each of them. To hook a factory is
+ * to add a {@link Routing} to it. The factory's producers then write a record to the outbox instead
+ * of Kafka if its topic is listed in {@code outbox.kafka.topics}.
  *
- * <p>The relay later publishes those records in the producers' place, so it connects to Kafka with the settings of one of the producers. This class also collects the settings from which {@link ReplacedProducer} chooses.
+ * <p>The relay later publishes those records in the producers' place, so it connects to Kafka with
+ * the settings of one of the producers. This class also collects the settings from which {@link
+ * ReplacedProducer} chooses.
  */
 public final class ProducerHooks implements BeanPostProcessor {
   private final ConfigurableApplicationContext context;
@@ -216,7 +220,9 @@ public final class ProducerHooks implements BeanPostProcessor {
   }
 
   /**
-   * Chooses the producer whose Kafka connection settings the relay uses. The candidates are the given Spring Cloud Stream binders, and the factories that appear to be in use (see {@link #isIdle}). A candidate is left out if it has a setting that the relay does not support.
+   * Chooses the producer whose Kafka connection settings the relay uses. The candidates are the
+   * given Spring Cloud Stream binders, and the factories that appear to be in use (see {@link
+   * #isIdle}). A candidate is left out if it has a setting that the relay does not support.
    */
   void choose(List<Connection> binders) {
     replaced.choose(

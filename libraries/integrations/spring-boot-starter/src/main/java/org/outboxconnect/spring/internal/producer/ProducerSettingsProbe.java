@@ -17,7 +17,11 @@ import org.springframework.kafka.core.ProducerFactory;
  * records. It is registered as an interceptor only because a new producer passes its settings to
  * each of its interceptors.
  *
- * <p>The settings are needed by {@link Routing}, a post-processor of the producer factory that wraps each new producer. {@code Routing} cannot read the settings from the factory, because a {@code KafkaTemplate} that overrides settings creates its producers from a copy of the factory. The copy uses the same {@code Routing}, which still refers to the original factory, and so would miss the overrides.
+ * <p>The settings are needed by {@link Routing}, a post-processor of the producer factory that
+ * wraps each new producer. {@code Routing} cannot read the settings from the factory, because a
+ * {@code KafkaTemplate} that overrides settings creates its producers from a copy of the factory.
+ * The copy uses the same {@code Routing}, which still refers to the original factory, and so would
+ * miss the overrides.
  */
 public final class ProducerSettingsProbe implements ProducerInterceptor<Object, Object> {
   private static final String KEY = ProducerConfig.INTERCEPTOR_CLASSES_CONFIG;

@@ -89,7 +89,9 @@ final class ReplacedProducer implements RelayConnection {
       candidates.removeIf(other -> !isOnCluster(other));
       candidates.forEach(each -> logins.put(each.name(), each.security()));
       candidates.forEach(this::offer);
-      // A producer that sends only listed topics can work without a login, because its records go to the outbox instead of Kafka. The relay, however, does connect to Kafka. So if the chosen producer has no login, use the login from the spring.kafka properties.
+      // A producer that sends only listed topics can work without a login, because its records go
+      // to the outbox instead of Kafka. The relay, however, does connect to Kafka. So if the chosen
+      // producer has no login, use the login from the spring.kafka properties.
       Connection best = chosen;
       if (best != null && best.sharesBrokerWith(configured) && !configured.security().isEmpty()) {
         chosen = best.security().isEmpty() ? configured : best;
@@ -99,7 +101,9 @@ final class ReplacedProducer implements RelayConnection {
   }
 
   /**
-   * Reports a producer whose brokers differ from those of {@code spring.kafka}. The embedded relay can switch to the producer's brokers, so with that relay this method only logs a warning. Any other relay cannot switch, so this method throws.
+   * Reports a producer whose brokers differ from those of {@code spring.kafka}. The embedded relay
+   * can switch to the producer's brokers, so with that relay this method only logs a warning. Any
+   * other relay cannot switch, so this method throws.
    */
   private void reportOtherCluster(Connection producer, Connection configured) {
     String conflict = "The producer is %s, which differs from %s".formatted(producer, configured);

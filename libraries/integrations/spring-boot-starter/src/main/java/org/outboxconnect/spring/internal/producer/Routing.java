@@ -107,8 +107,13 @@ record Routing<K, V>(ProducerFactory<K, V> factory, ProducerHooks hooks)
   }
 
   /**
-   * Returns the factory's serializer after checking that the application's producer uses a serializer of the same class. The classes can differ, because a {@code KafkaTemplate} that overrides settings creates its producers from a copy of the factory, whereas {@code factory} is the original.
- * @param used the serializer class that the producer's settings name. Kafka puts the class into those settings even if the serializer was passed as an object.
+   * Returns the factory's serializer after checking that the application's producer uses a
+   * serializer of the same class. The classes can differ, because a {@code KafkaTemplate} that
+   * overrides settings creates its producers from a copy of the factory, whereas {@code factory} is
+   * the original.
+   *
+   * @param used the serializer class that the producer's settings name. Kafka puts the class into
+   *     those settings even if the serializer was passed as an object.
    */
   private static <T> @Nullable Serializer<T> verified(
       @Nullable Serializer<T> serializer, @Nullable Object used) {

@@ -12,9 +12,20 @@ import org.outboxconnect.client.PayloadStoreException;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * Appends events, and keeps the locks on their aggregates from blocking a thread forever. With {@code outbox.lock-aggregates}, the writer locks each event's aggregate until the transaction ends.
+ * Appends events, and keeps the locks on their aggregates from blocking a thread forever. With
+ * {@code outbox.lock-aggregates}, the writer locks each event's aggregate until the transaction
+ * ends.
  *
- * <p>Spring suspends a transaction while the same thread runs an inner transaction, as with {@code REQUIRES_NEW}. PostgreSQL does not know that the suspended transaction waits for the inner transaction, so it detects no deadlock that involves both. Suppose that the suspended transaction has locked aggregate A. Two such deadlocks are possible: <ul> <li>The inner transaction needs A too. This class avoids the deadlock by not locking A again. <li>The inner transaction needs aggregate B, but another thread has locked B and waits for A. This class ends the deadlock with a lock timeout in the inner transaction. </ul>
+ * <p>Spring suspends a transaction while the same thread runs an inner transaction, as with {@code
+ * REQUIRES_NEW}. PostgreSQL does not know that the suspended transaction waits for the inner
+ * transaction, so it detects no deadlock that involves both. Suppose that the suspended transaction
+ * has locked aggregate A. Two such deadlocks are possible:
+ *
+ * <ul>
+ *   <li>The inner transaction needs A too. This class avoids the deadlock by not locking A again.
+ *   <li>The inner transaction needs aggregate B, but another thread has locked B and waits for A.
+ *       This class ends the deadlock with a lock timeout in the inner transaction.
+ * </ul>
  */
 final class AggregateLocks {
   private static final String LOCK_NOT_AVAILABLE = "55P03";

@@ -17,7 +17,12 @@ import org.outboxconnect.sql.SqlMigrator;
 import org.springframework.transaction.IllegalTransactionStateException;
 
 /**
- * Records message IDs in an SQL inbox in Spring's current transaction. <p>An SQL error can abort the transaction or undo a part of it, and the application may catch that error and continue. The transaction must not then commit only some of its changes. Recording an ID therefore registers a check that runs before the commit, and that fails the commit after such an error. Publishing an event registers such a check too.
+ * Records message IDs in an SQL inbox in Spring's current transaction.
+ *
+ * <p>An SQL error can abort the transaction or undo a part of it, and the application may catch
+ * that error and continue. The transaction must not then commit only some of its changes. Recording
+ * an ID therefore registers a check that runs before the commit, and that fails the commit after
+ * such an error. Publishing an event registers such a check too.
  */
 public record JdbcInbox(DataSource dataSource, Inbox inbox) implements TransactionInbox {
   @Override
@@ -69,9 +74,9 @@ public record JdbcInbox(DataSource dataSource, Inbox inbox) implements Transacti
 
   /**
    * Tests the inbox with an insert that is rolled back, and throws if the table or a privilege is
-   * missing. Without this test, such a problem would make an {@code @Idempotent} listener fail for every Kafka record, and Spring Kafka's
-   * default error handler would drop each of those records. This method does not throw if the
-   * database is unavailable.
+   * missing. Without this test, such a problem would make an {@code @Idempotent} listener fail for
+   * every Kafka record, and Spring Kafka's default error handler would drop each of those records.
+   * This method does not throw if the database is unavailable.
    */
   public void requireUsable() {
     refusalOf(connection -> inbox.record(connection, UUID.randomUUID()))

@@ -89,7 +89,11 @@ final class JdbcOutbox implements Outbox, RecordStore {
       separate.run(
           dataSource,
           connection -> {
-            // Do not lock the aggregate, even if outbox.lock-aggregates is set. The event comes from a Kafka send that has not joined a transaction. This separate transaction writes only the event, so it has no change whose commit order matters. Taking the lock could also deadlock, because the transaction that holds the lock may be waiting for that send to complete.
+            // Do not lock the aggregate, even if outbox.lock-aggregates is set. The event comes
+            // from a Kafka send that has not joined a transaction. This separate transaction writes
+            // only the event, so it has no change whose commit order matters. Taking the lock could
+            // also deadlock, because the transaction that holds the lock may be waiting for that
+            // send to complete.
             writer.withoutLocks((type, id) -> true).append(connection, event);
             if (relay != null) {
               afterCommit.add(relay.afterCommitOn(connection));
@@ -125,7 +129,12 @@ final class JdbcOutbox implements Outbox, RecordStore {
     onConnection(
         dataSource,
         connection -> {
-          // Refuse a transaction that Spring regards as read-only. The writer checks only Connection.isReadOnly(), which is not enough with a LazyConnectionDataSourceProxy. That proxy can have a separate DataSource for read-only transactions, and does not set the read-only flag on the connections of that DataSource. Once the first statement has made the proxy fetch such a connection, the writer cannot tell that the transaction is read-only.
+          // Refuse a transaction that Spring regards as read-only. The writer checks only
+          // Connection.isReadOnly(), which is not enough with a LazyConnectionDataSourceProxy. That
+          // proxy can have a separate DataSource for read-only transactions, and does not set the
+          // read-only flag on the connections of that DataSource. Once the first statement has made
+          // the proxy fetch such a connection, the writer cannot tell that the transaction is
+          // read-only.
           if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()
               && (SqlMigrator.supports(connection) || !connection.isReadOnly())) {
             throw new IllegalTransactionStateException(
@@ -158,7 +167,10 @@ final class JdbcOutbox implements Outbox, RecordStore {
 
   private void appendGuarded(Connection connection, List<OutboxEvent> batch, Tracked transaction)
       throws SQLException {
-    // Make sure that later transactions get a TransactionGuard. The starter normally turns the guards on when the application starts, if it finds a database other than PostgreSQL. If the database was down at that time, the starter could not identify it, so the guards are still off.
+    // Make sure that later transactions get a TransactionGuard. The starter normally turns the
+    // guards on when the application starts, if it finds a database other than PostgreSQL. If the
+    // database was down at that time, the starter could not identify it, so the guards are still
+    // off.
     guardTransactions();
     TransactionGuard guard = transaction.guard;
     transaction.checkAtCommit(() -> onConnection(dataSource, same -> guard.requireIntact()));

@@ -61,7 +61,9 @@ public final class MongoPublishAutoConfiguration {
         Binder.get(environment).bind("outbox.housekeeping.retention", Duration.class).isBound()
             ? properties.getHousekeeping().getRetention()
             : null;
-    // Store in MongoDB how long published events are kept. Skip this step if the application neither installs the outbox nor sets a retention. Such an application can then start even while MongoDB is unavailable.
+    // Store in MongoDB how long published events are kept. Skip this step if the application
+    // neither installs the outbox nor sets a retention. Such an application can then start even
+    // while MongoDB is unavailable.
     if (installs || retention != null) {
       outbox.current().keepPublishedEvents(retention);
     }

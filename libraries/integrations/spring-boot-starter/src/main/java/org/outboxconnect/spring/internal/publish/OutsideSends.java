@@ -15,7 +15,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * Reports Kafka sends that go through the outbox, but may not have the effect that the application
  * expects. Thread-safe.
  *
- * <p>The main case is a send outside a transaction. Its record is stored in the outbox in a separate transaction, so the record and the application's data do not commit together. That is still a dual write. This class also reports a send in a transaction that cannot commit, and a send whose record can arrive out of order.
+ * <p>The main case is a send outside a transaction. Its record is stored in the outbox in a
+ * separate transaction, so the record and the application's data do not commit together. That is
+ * still a dual write. This class also reports a send in a transaction that cannot commit, and a
+ * send whose record can arrive out of order.
  */
 final class OutsideSends {
   private static final Log LOG = LogFactory.getLog(OutsideSends.class);
@@ -64,7 +67,9 @@ final class OutsideSends {
   }
 
   /**
-   * Warns that a record can arrive out of order. Suppose that a transaction sends the record A, and is then suspended by a {@code REQUIRES_NEW} transaction, which sends the record B to the same topic. The inner transaction commits first, so B can arrive before A.
+   * Warns that a record can arrive out of order. Suppose that a transaction sends the record A, and
+   * is then suspended by a {@code REQUIRES_NEW} transaction, which sends the record B to the same
+   * topic. The inner transaction commits first, so B can arrive before A.
    */
   void reportOvertaking(String topic) {
     warnOnce(

@@ -41,10 +41,14 @@ final class R2dbcOutbox implements ReactiveOutbox {
   /**
    * An SQL expression that makes a statement fail unless it runs in the expected transaction; see
    * {@link #run}. The expected transaction's ID is bound as an additional, last parameter.
- *
- * <p>The expression takes the place of {@code $1} in each statement that writes events. In the expected transaction, the expression returns {@code $1}. In any other transaction, it raises an error by casting a string that is not a valid array to {@code text[]}.
- *
- * <p>That string must not be a constant, because the planner could evaluate the cast of a constant while it builds a generic plan. The statement would then fail in the expected transaction too. The string therefore includes the parameter with the transaction ID.
+   *
+   * <p>The expression takes the place of {@code $1} in each statement that writes events. In the
+   * expected transaction, the expression returns {@code $1}. In any other transaction, it raises an
+   * error by casting a string that is not a valid array to {@code text[]}.
+   *
+   * <p>That string must not be a constant, because the planner could evaluate the cast of a
+   * constant while it builds a generic plan. The statement would then fail in the expected
+   * transaction too. The string therefore includes the parameter with the transaction ID.
    */
   private static final String FIRST_PARAMETER =
       "(CASE WHEN pg_catalog.pg_current_xact_id_if_assigned()::text = $%1$d THEN $1::text[] ELSE ('"
@@ -126,8 +130,11 @@ final class R2dbcOutbox implements ReactiveOutbox {
   /**
    * Runs the writer's SQL commands, but only in the transaction that the server has open now. This
    * method reads the ID of that transaction first, and each command checks the ID.
- *
- * <p>Suppose that the subscription is cancelled while this method sends its commands. Another thread then rolls the transaction back. For a short time, the server has ended the transaction, but the driver still reports it as open. Without the check of the ID, a command could run after the ROLLBACK, and commit its event without the application's other changes.
+   *
+   * <p>Suppose that the subscription is cancelled while this method sends its commands. Another
+   * thread then rolls the transaction back. For a short time, the server has ended the transaction,
+   * but the driver still reports it as open. Without the check of the ID, a command could run after
+   * the ROLLBACK, and commit its event without the application's other changes.
    */
   private static Flux<Long> run(Connection connection, List<OutboxWriter.Command> commands) {
     if (commands.isEmpty()) {

@@ -11,7 +11,11 @@ import org.springframework.transaction.IllegalTransactionStateException;
  * Behind a {@code LazyConnectionDataSourceProxy}, the first statement selects the database for the
  * whole transaction, even if that statement writes an event.
  *
- * <p>Suppose that a transaction begins by publishing an event while the routing data source selects database A. The application then switches the data source to database B, and runs its first statement. That statement would run in A, although it is meant for B. This guard therefore refuses the application's first statement if the data source selects a different database than it did for the event.
+ * <p>Suppose that a transaction begins by publishing an event while the routing data source selects
+ * database A. The application then switches the data source to database B, and runs its first
+ * statement. That statement would run in A, although it is meant for B. This guard therefore
+ * refuses the application's first statement if the data source selects a different database than it
+ * did for the event.
  */
 final class RouteGuard {
 

@@ -30,11 +30,16 @@ final class SendWarnings {
   }
 
   /**
-   * Warns after a rollback if the application may not know that the rollback has discarded its Kafka records. There are two such cases.
- *
- * <p>In the first case, an exception has marked the transaction as rollback-only ({@code hasFailed}), and the application has nevertheless called {@code commit}. That call shows that the exception did not reach the code that began the transaction.
- *
- * <p>In the second case, the transaction was suspended after a send, for example for a method with {@code REQUIRES_NEW}. That method may have stored in the application's own tables that the records were sent, and the rollback does not undo that change.
+   * Warns after a rollback if the application may not know that the rollback has discarded its
+   * Kafka records. There are two such cases.
+   *
+   * <p>In the first case, an exception has marked the transaction as rollback-only ({@code
+   * hasFailed}), and the application has nevertheless called {@code commit}. That call shows that
+   * the exception did not reach the code that began the transaction.
+   *
+   * <p>In the second case, the transaction was suspended after a send, for example for a method
+   * with {@code REQUIRES_NEW}. That method may have stored in the application's own tables that the
+   * records were sent, and the rollback does not undo that change.
    */
   void afterRollback(boolean hasFailed) {
     if (hasFailed && StackWalker.getInstance().walk(all -> all.anyMatch(SendWarnings::commits))) {
@@ -52,7 +57,9 @@ final class SendWarnings {
   /**
    * Searches the call stack for the innermost callback of a Kafka send, and returns its stack frame
    * as a string. The result is empty if there is no such callback, or if the callback does not run
-   * inside the transaction. If the callback is a method reference, the stack may have no frame of application code for the callback itself. The result then names the nearest application code among the callback's callers.
+   * inside the transaction. If the callback is a method reference, the stack may have no frame of
+   * application code for the callback itself. The result then names the nearest application code
+   * among the callback's callers.
    */
   private static Optional<String> inlineCallback() {
     List<StackFrame> frames = StackWalker.getInstance().walk(all -> all.toList());

@@ -26,7 +26,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * Commits a write in a JDBC transaction of its own, which Spring does not manage. The outbox uses
  * this class to store a Kafka send that cannot join a Spring transaction.
  *
- * <p>Threads that each hold a connection and wait for a second one can exhaust the pool. So if the thread already holds a connection that is not in a transaction, this class uses that connection instead of taking a second one.
+ * <p>Threads that each hold a connection and wait for a second one can exhaust the pool. So if the
+ * thread already holds a connection that is not in a transaction, this class uses that connection
+ * instead of taking a second one.
  */
 final class SeparateTransaction {
   private static final String HINT =
@@ -65,7 +67,9 @@ final class SeparateTransaction {
   /**
    * Takes a connection from the pool, in addition to any that this thread already holds. If all
    * connections of the pool belong to threads that wait for an additional connection, none of those
-   * threads can continue. This method therefore throws if waiting would put the pool into that state. The calling thread can then release its connections, so that the other threads can continue.
+   * threads can continue. This method therefore throws if waiting would put the pool into that
+   * state. The calling thread can then release its connections, so that the other threads can
+   * continue.
    */
   private Connection borrow(DataSource source) throws SQLException {
     int held = heldConnections(source);

@@ -31,11 +31,16 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * Holds the state of one Spring transaction that {@link TransactionTracker} follows. This object is
  * registered as a transaction synchronization, and runs before all other synchronizations.
  *
- * <p>Immediately before the commit, this object runs the <i>last check</i>. That check throws if the transaction must not commit, for example because one of its events could not be written.
+ * <p>Immediately before the commit, this object runs the <i>last check</i>. That check throws if
+ * the transaction must not commit, for example because one of its events could not be written.
  *
- * <p>On databases other than PostgreSQL, an error such as a deadlock can end the database transaction without Spring's knowledge. A {@link TransactionGuard} detects this. The guard sets a <i>mark</i>, such as a savepoint, before the transaction's first statement. The last check then verifies that the mark still exists.
+ * <p>On databases other than PostgreSQL, an error such as a deadlock can end the database
+ * transaction without Spring's knowledge. A {@link TransactionGuard} detects this. The guard sets a
+ * <i>mark</i>, such as a savepoint, before the transaction's first statement. The last check then
+ * verifies that the mark still exists.
  *
- * <p>A <i>participant</i> is an inner {@code @Transactional} method that has joined the transaction.
+ * <p>A <i>participant</i> is an inner {@code @Transactional} method that has joined the
+ * transaction.
  */
 final class Tracked implements TransactionSynchronization, PriorityOrdered {
   final TransactionExecution execution;
@@ -91,7 +96,10 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
     this.execution = transaction;
     this.manager = manager;
     // Collect the thread's resources that no other tracked transaction owns. Always include the
-    // resource of this transaction's manager, even if another transaction owns it. For example, a JPA transaction that has ended can leave its connection bound to the thread. The JDBC transaction manager then uses that connection for its new transaction, although the JPA transaction still counts as the connection's owner.
+    // resource of this transaction's manager, even if another transaction owns it. For example, a
+    // JPA transaction that has ended can leave its connection bound to the thread. The JDBC
+    // transaction manager then uses that connection for its new transaction, although the JPA
+    // transaction still counts as the connection's owner.
     Object begun =
         manager instanceof ResourceTransactionManager own
             ? TransactionSynchronizationManager.getResource(own.getResourceFactory())
@@ -157,7 +165,10 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Runs the Spring Boot starter's own statements, such as those that write an event. With a routing data source, a {@link RouteGuard} checks which database is selected for the application's first statement. This method tells that guard that the given statements are not the application's.
+   * Runs the Spring Boot starter's own statements, such as those that write an event. With a
+   * routing data source, a {@link RouteGuard} checks which database is selected for the
+   * application's first statement. This method tells that guard that the given statements are not
+   * the application's.
    */
   void runOwn(Runnable statements) {
     if (route == null) {
@@ -173,7 +184,10 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
         && TransactionSynchronizationManager.getResource(guarded) instanceof ConnectionHolder holder
         && owns(holder)) {
       try {
-        // Make the TransactionGuard set its mark now, before Spring creates the savepoint of a nested transaction. A rollback to that savepoint would remove a mark that was set later. A StatementHook calls the guard whenever a statement is created, so it is enough to create an unused statement.
+        // Make the TransactionGuard set its mark now, before Spring creates the savepoint of a
+        // nested transaction. A rollback to that savepoint would remove a mark that was set later.
+        // A StatementHook calls the guard whenever a statement is created, so it is enough to
+        // create an unused statement.
         holder.getConnection().createStatement().close();
       } catch (SQLException unavailable) {
         // Ignore the failure. Spring is about to create a savepoint on this connection, which fails
@@ -226,7 +240,11 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   void beforeManagerCommits() {
     flushing = true;
     isPastLastCheck = hibernate == null;
-    // A TransactionGuard can verify its mark only once, so it has to do that after the transaction's last statement. Hibernate's flush can still run statements after this method. So if the transaction has both Hibernate and a guard, leave the last check to HibernateTransaction. However, if an event could not be written, run the check now in any case.
+    // A TransactionGuard can verify its mark only once, so it has to do that after the
+    // transaction's last statement. Hibernate's flush can still run statements after this method.
+    // So if the transaction has both Hibernate and a guard, leave the last check to
+    // HibernateTransaction. However, if an event could not be written, run the check now in any
+    // case.
     if (hibernate == null || guarded == null || lacksEvent) {
       check();
     }
@@ -309,8 +327,12 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
 
   /**
    * Notes that Spring is about to commit or roll back, and whether a participant has failed.
- *
- * <p>{@link #hasReleased} needs this note, because the status that Spring passes to {@link #afterCompletion} does not prove that the transaction has ended. Suppose that a BEFORE_COMMIT callback throws UnexpectedRollbackException. Spring then reports a rollback that it has not performed. Spring does not call this method in that case, so the missing note shows that the transaction may still be open.
+   *
+   * <p>{@link #hasReleased} needs this note, because the status that Spring passes to {@link
+   * #afterCompletion} does not prove that the transaction has ended. Suppose that a BEFORE_COMMIT
+   * callback throws UnexpectedRollbackException. Spring then reports a rollback that it has not
+   * performed. Spring does not call this method in that case, so the missing note shows that the
+   * transaction may still be open.
    */
   @Override
   public void beforeCompletion() {

@@ -9,11 +9,17 @@ import org.outboxconnect.sql.internal.Sql;
 import org.springframework.transaction.UnexpectedRollbackException;
 
 /**
- * Keeps a Spring transaction from committing if its database transaction has already been rolled back. The outbox writer causes such a rollback when it cannot write an event. On databases other than PostgreSQL, a deadlock causes one too.
+ * Keeps a Spring transaction from committing if its database transaction has already been rolled
+ * back. The outbox writer causes such a rollback when it cannot write an event. On databases other
+ * than PostgreSQL, a deadlock causes one too.
  *
- * <p>Suppose that the application catches the error of such a deadlock, and continues. Its next statement begins a new database transaction, but Spring does not notice that. An event would then commit without the changes that preceded the deadlock.
+ * <p>Suppose that the application catches the error of such a deadlock, and continues. Its next
+ * statement begins a new database transaction, but Spring does not notice that. An event would then
+ * commit without the changes that preceded the deadlock.
  *
- * <p>To detect that the original transaction has ended, the guard sets a <i>mark</i>. A mark is something that disappears when its transaction ends, such as a savepoint. The mark has to be set before the transaction's first statement.
+ * <p>To detect that the original transaction has ended, the guard sets a <i>mark</i>. A mark is
+ * something that disappears when its transaction ends, such as a savepoint. The mark has to be set
+ * before the transaction's first statement.
  */
 final class TransactionGuard {
 

@@ -14,6 +14,9 @@ public interface TransactionInbox {
   /** Whether the inbox has the ID. This method does not record the ID. */
   boolean contains(UUID id);
 
-  /** Undoes {@link #record} by deleting these IDs from the inbox. Returns false if the current transaction has already failed. That transaction must then be rolled back. */
+  /**
+   * Undoes {@link #record} by deleting these IDs from the inbox. Returns false if the current
+   * transaction has already failed. That transaction must then be rolled back.
+   */
   boolean remove(List<UUID> ids);
 }

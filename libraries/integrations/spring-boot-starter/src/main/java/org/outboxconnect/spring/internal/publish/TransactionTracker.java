@@ -20,9 +20,13 @@ import org.springframework.util.ClassUtils;
 /**
  * Records when the transactions of every transaction manager bean begin and end.
  *
- * <p>After a commit or rollback, Spring runs callbacks, and still hands out the ended transaction's connection to them. Whatever a callback writes on that connection is lost or commits separately. The JDBC driver cannot tell that Spring's transaction has ended, so the starter asks this class whether a transaction is still open.
+ * <p>After a commit or rollback, Spring runs callbacks, and still hands out the ended transaction's
+ * connection to them. Whatever a callback writes on that connection is lost or commits separately.
+ * The JDBC driver cannot tell that Spring's transaction has ended, so the starter asks this class
+ * whether a transaction is still open.
  *
- * <p>This class also gives each transaction a {@link TransactionGuard} or a {@link RouteGuard}, if the outbox's data source needs one.
+ * <p>This class also gives each transaction a {@link TransactionGuard} or a {@link RouteGuard}, if
+ * the outbox's data source needs one.
  */
 final class TransactionTracker implements BeanPostProcessor {
   static final boolean HAS_HIBERNATE =
@@ -67,7 +71,11 @@ final class TransactionTracker implements BeanPostProcessor {
 
     /**
      * Makes each {@link TransactionGuard} set its mark before a nested transaction creates its
-     * savepoint. A mark is something that disappears when its database transaction ends, such as another savepoint. From a missing mark, the guard concludes that the database has ended the transaction early. If the mark were set after the nested transaction's savepoint, a rollback of the nested transaction would remove the mark, and the guard would draw that conclusion wrongly.
+     * savepoint. A mark is something that disappears when its database transaction ends, such as
+     * another savepoint. From a missing mark, the guard concludes that the database has ended the
+     * transaction early. If the mark were set after the nested transaction's savepoint, a rollback
+     * of the nested transaction would remove the mark, and the guard would draw that conclusion
+     * wrongly.
      */
     @Override
     public void beforeBegin(TransactionExecution transaction) {
@@ -92,7 +100,9 @@ final class TransactionTracker implements BeanPostProcessor {
     }
 
     /**
-     * Starts the last check of whether the transaction may commit. The check fails, for example, if one of the transaction's events could not be written. It runs after all BEFORE_COMMIT callbacks, and an exception from it rolls the transaction back.
+     * Starts the last check of whether the transaction may commit. The check fails, for example, if
+     * one of the transaction's events could not be written. It runs after all BEFORE_COMMIT
+     * callbacks, and an exception from it rolls the transaction back.
      */
     @Override
     public void beforeCommit(TransactionExecution transaction) {

@@ -39,7 +39,13 @@ public final class ManagedRelay implements SmartLifecycle, DisposableBean {
   }
 
   /**
-   * Starts the relay now, unless it has been started before. <p>An event can name its own topic instead of using the topic of its aggregate type. The outbox accepts such an event only if the topic is on a list that is stored in the database. The relay stores its list of topics when it starts. But the application can publish such an event during its own startup, before Spring has started the relay. The starter then calls this method before it writes the event.
+   * Starts the relay now, unless it has been started before.
+   *
+   * <p>An event can name its own topic instead of using the topic of its aggregate type. The outbox
+   * accepts such an event only if the topic is on a list that is stored in the database. The relay
+   * stores its list of topics when it starts. But the application can publish such an event during
+   * its own startup, before Spring has started the relay. The starter then calls this method before
+   * it writes the event.
    */
   public void startEarly() {
     if (!hasStarted.get() && !hasStarted.getAndSet(true)) {
@@ -49,7 +55,9 @@ public final class ManagedRelay implements SmartLifecycle, DisposableBean {
 
   /**
    * Makes {@link #stop} do nothing, so that the relay runs until this bean is destroyed. {@link
-   * ShutdownOrder} calls this method when the application closes. Spring stops all lifecycle beans before it destroys any bean. Without this method, the relay would therefore stop while other beans can still send events.
+   * ShutdownOrder} calls this method when the application closes. Spring stops all lifecycle beans
+   * before it destroys any bean. Without this method, the relay would therefore stop while other
+   * beans can still send events.
    */
   void runUntilDestroyed() {
     isClosing = true;

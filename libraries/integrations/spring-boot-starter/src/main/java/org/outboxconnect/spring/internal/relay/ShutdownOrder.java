@@ -19,9 +19,13 @@ import org.springframework.util.ClassUtils;
 /**
  * Sets the order in which Spring destroys beans at shutdown.
  *
- * <p>A <i>sender</i> is a bean that can send Kafka records. When the records of a {@code KafkaTemplate} go through the outbox, a sender also needs the outbox's beans, the relay and the database's beans. Spring sees only the sender's dependency on the template, and so could destroy those beans while the sender still sends.
+ * <p>A <i>sender</i> is a bean that can send Kafka records. When the records of a {@code
+ * KafkaTemplate} go through the outbox, a sender also needs the outbox's beans, the relay and the
+ * database's beans. Spring sees only the sender's dependency on the template, and so could destroy
+ * those beans while the sender still sends.
  *
- * <p>This class therefore makes Spring destroy the senders first, then the outbox's beans, then the relay, and finally the database's beans.
+ * <p>This class therefore makes Spring destroy the senders first, then the outbox's beans, then the
+ * relay, and finally the database's beans.
  */
 public final class ShutdownOrder implements ApplicationListener<ContextClosedEvent> {
 
@@ -35,7 +39,9 @@ public final class ShutdownOrder implements ApplicationListener<ContextClosedEve
 
   /**
    * The bean types, grouped into layers. The beans of each layer need the beans of the earlier
-   * layers, and are therefore destroyed before them. The layer with {@code ShutdownOrder} marks the place of the senders. They are registered as dependents of that bean, so they are destroyed before it and before all earlier layers.
+   * layers, and are therefore destroyed before them. The layer with {@code ShutdownOrder} marks the
+   * place of the senders. They are registered as dependents of that bean, so they are destroyed
+   * before it and before all earlier layers.
    */
   private static final List<List<String>> LAYERS =
       List.of(
@@ -97,8 +103,9 @@ public final class ShutdownOrder implements ApplicationListener<ContextClosedEve
   }
 
   /**
-   * Returns the beans with destroy callbacks. They count as senders, because such a callback can look up a {@code KafkaTemplate} and send a record. The result omits the beans that the outbox itself depends on, such
-   * as a bean that opens a network tunnel to the database.
+   * Returns the beans with destroy callbacks. They count as senders, because such a callback can
+   * look up a {@code KafkaTemplate} and send a record. The result omits the beans that the outbox
+   * itself depends on, such as a bean that opens a network tunnel to the database.
    */
   private Stream<String> withDestroyCallbacks(ConfigurableListableBeanFactory beans) {
     Set<String> needed = new HashSet<>();

@@ -31,9 +31,13 @@ import org.outboxconnect.spring.internal.DataSources;
 import org.outboxconnect.sql.internal.Sql;
 
 /**
- * Runs a relay for each tenant's database in a multi-tenant application. This class also reports every database that has received events but has no relay. Thread-safe.
+ * Runs a relay for each tenant's database in a multi-tenant application. This class also reports
+ * every database that has received events but has no relay. Thread-safe.
  *
- * <p>Such an application has a routing data source, called the <i>router</i> here, which takes each connection from one of several target data sources. The application's own relay reads only the target that the router selects when no tenant is set. This class treats each of the other targets as a <i>tenant</i>, and searches the router for new tenants every two seconds.
+ * <p>Such an application has a routing data source, called the <i>router</i> here, which takes each
+ * connection from one of several target data sources. The application's own relay reads only the
+ * target that the router selects when no tenant is set. This class treats each of the other targets
+ * as a <i>tenant</i>, and searches the router for new tenants every two seconds.
  */
 final class TenantRelays {
 

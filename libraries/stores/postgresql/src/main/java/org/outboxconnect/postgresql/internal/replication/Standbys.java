@@ -11,7 +11,10 @@ import org.outboxconnect.internal.standby.SynchronousStandbys;
 /**
  * Checks how much WAL has reached the standbys that can take over a slot after a failover.
  *
- * <p>Suppose that an event is moved from the slot into a table, for example by {@code outboxctl spill}. The slot then advances past the event. If a standby were promoted before it had received the new row, it could have the event neither in the slot nor in the table. The slot may therefore advance only when those standbys have the row.
+ * <p>Suppose that an event is moved from the slot into a table, for example by {@code outboxctl
+ * spill}. The slot then advances past the event. If a standby were promoted before it had received
+ * the new row, it could have the event neither in the slot nor in the table. The slot may therefore
+ * advance only when those standbys have the row.
  *
  * @param installation the quoted name of the schema in which Outbox Connect is installed
  */
