@@ -1,13 +1,14 @@
--- Returns the commit time at which a search of outbox_held can start, if the search looks for an outbox's events in the
--- given state. None of those events was committed before the returned time. outbox_count_held, outbox_oldest_held and
+-- Returns the commit time at which a search of the table outbox_held can start. The search is for the events that belong to
+-- the given outbox and have the given state. None of those events was committed before the returned time. By starting at
+-- that time, the search skips the dead index entries of delivered events. outbox_count_held, outbox_oldest_held and
 -- outbox_held_problem call this function.
 --
--- Starting at that time lets the search skip the dead index entries of delivered events. Such a stored starting point is
--- called a "bookmark", and outbox_advance_held_bookmark stores it. Each outbox has one bookmark for the state "spilled",
--- and one for all other states.
+-- The time comes from a "bookmark", which is a starting point that outbox_advance_held_bookmark has stored. Each outbox has
+-- one bookmark for the state "spilled", and one for all other states.
 --
--- The result is -infinity if the search has to start at the beginning. That is the case if there is no bookmark, or if
--- outbox_bookmark rejects the bookmark, for example because events have been added since the bookmark was stored.
+-- The result is -infinity if the search has to start at the beginning. That is the case if there is no bookmark, or if the
+-- function outbox_bookmark rejects the bookmark. For example, it rejects a bookmark if events have been added since the
+-- bookmark was stored, because those events may have earlier commit times.
 CREATE FUNCTION outbox_first_held(outbox regclass, state text) RETURNS timestamptz
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,16 +1,17 @@
--- Returns the latest commit time that a logical decoding message may have in order to count as an event for a slot. Every
--- slot receives every message, and any role can write a message. The connector, outboxctl spill and the recovery of a slot
--- therefore use the result to decide which messages are meant for their slot.
+-- Returns a deadline for logical decoding messages. A message counts as an event for the given slot only if it was
+-- committed no later than that deadline. The check is needed because every slot receives every message, and any role can
+-- write a message. The connector, outboxctl spill and the recovery of a slot call this function.
 --
--- "prefix" is the message's prefix, which names a table in the form outbox.<schema>.<table>. If that table belongs to this
--- slot or to this publication, the result is based on the column messages_until of outbox_registry:
--- - While the relay reads messages, the result is infinity, so every message counts.
--- - After the write functions have stopped writing messages, open transactions can still commit some. The result is then
---   the deadline for those commits.
+-- "prefix" is the message's prefix, which names a table in the form outbox.<schema>.<table>. Suppose that this table is
+-- registered with the given slot, or is in the given publication. The result is then based on the column messages_until of
+-- outbox_registry:
+-- - While the relay is configured to read messages, the result is infinity, so every message counts.
+-- - If the relay is reconfigured to read no messages, the write functions stop writing them. But open transactions
+--   can still commit messages that they wrote earlier. The result is then the deadline for those commits.
 -- - If the relay has never read messages, or the table is not registered, the result is 1970-01-01, so no message counts.
 --
--- If the table belongs to neither this slot nor this publication, the result is -infinity. If the prefix names no table,
--- the result is NULL.
+-- If the table is neither registered with the slot nor in the publication, the result is -infinity. If the prefix names no
+-- table, the result is NULL.
 CREATE FUNCTION outbox_cdc_messages_until(slot text, publication text, prefix text) RETURNS timestamptz
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

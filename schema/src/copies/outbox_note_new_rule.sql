@@ -1,15 +1,16 @@
 -- Records that the rule for storing safety copies has changed, by setting outbox_copying.enabled_at to the current time. If
 -- the slot is lost, only the events that were written after enabled_at are assumed to have copies.
 --
--- The rule is that writers store copies once Kafka has acknowledged nothing for a certain delay. Two functions call this
--- one:
--- - outbox_set_copy_after calls it when an operator changes the delay.
--- - outbox_note_acknowledged calls it when the connector reports a different healthy_age. That value is how old Kafka's
---   last recorded acknowledgment can get while the connector is healthy. The default delay is derived from it.
+-- The rule is that writers store copies once Kafka has acknowledged nothing for a certain delay. The rule changes in two
+-- cases:
+-- - An operator sets another delay. outbox_set_copy_after then calls this function.
+-- - The connector reports a different healthy_age, from which the default delay is derived. outbox_note_acknowledged then
+--   calls this function. healthy_age is how old Kafka's last recorded acknowledgment can get while the connector is
+--   healthy.
 --
 -- A transaction that is open when the rule changes can have written events without copies. This function therefore also
 -- stores a list of the open transactions. Until all of them have ended, the heartbeat function outbox_beat keeps moving
--- enabled_at forward.
+-- enabled_at forward, so that their events are not assumed to have copies.
 --
 -- The list is stored in the unlogged table outbox_bookmarks. A crash empties that table, but that is harmless, because a
 -- crash also ends the transactions.

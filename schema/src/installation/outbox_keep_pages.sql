@@ -1,7 +1,7 @@
 -- Stops vacuum from truncating the empty pages at the end of the table "kept". Truncation takes an exclusive lock on the
--- table. A standby has to take the same lock when it applies the WAL, and cancels the queries that are in its way, such as
--- those of pg_dump. The installation script and migrations call this function, as do the functions that create a partition
--- or a table of parked events.
+-- table. A standby has to take the same lock when it applies the WAL. To get the lock, the standby cancels the queries that
+-- use the table, such as those of pg_dump. The installation script and migrations call this function, as do the functions
+-- that create a partition or a table of parked events.
 --
 -- The function sets vacuum_truncate = off on the table, its partitions, its table of parked events, and their TOAST tables.
 -- If one of those tables already has the option vacuum_truncate, its value is kept.
@@ -10,7 +10,8 @@
 -- When the function gives a TOAST table its first option, it therefore also copies those settings to the TOAST table.
 --
 -- Setting these options takes a lock that blocks neither readers nor writers, but that conflicts with an autovacuum of the
--- table. The function's lock_timeout is long enough for PostgreSQL to cancel such an autovacuum.
+-- table. PostgreSQL cancels an autovacuum that has blocked a lock request for deadlock_timeout (1 second by default). The
+-- function's lock_timeout is long enough to wait for that.
 CREATE FUNCTION outbox_keep_pages(kept regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -10,7 +10,8 @@
 -- clock_timestamp() would not be safe, because PostgreSQL takes a snapshot of pg_stat_activity when a transaction first
 -- reads that view, and keeps the snapshot until the transaction ends. Suppose that the snapshot is taken at 23:59:58, that
 -- a writer begins at 23:59:59, and that the upper bound is midnight. After midnight, clock_timestamp() would show that the
--- partition has ended, but the snapshot would not show the writer.
+-- upper bound has passed, but the snapshot would not show the writer. The partition could then be dropped too early. now()
+-- is safe, because the snapshot is never older than the start of the caller's transaction.
 CREATE FUNCTION outbox_partition_open_because(partition regclass, ends timestamptz) RETURNS text
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp

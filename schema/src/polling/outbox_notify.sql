@@ -1,10 +1,10 @@
--- Creates the trigger that wakes the polling relay if "enabled" is true, and drops the trigger if it is false. The trigger
+-- Creates or drops the trigger that wakes the polling relay, depending on whether "enabled" is true or false. The trigger
 -- sends a NOTIFY for inserts into the outbox, so the relay does not have to wait for its next poll. The owner of the outbox
 -- calls this function.
 --
--- Notifications slow concurrent writers, because PostgreSQL commits the transactions that send them one at a time. Such a
--- transaction also cannot run PREPARE TRANSACTION. The trigger fires for transient events too, although the CDC relay does
--- not need it, so it should exist only on a polled outbox.
+-- Notifications have two costs. They slow concurrent writers, because PostgreSQL commits notifying transactions one at a
+-- time. And a notifying transaction cannot run PREPARE TRANSACTION. The trigger fires for every insert, including that of a
+-- transient event, but the CDC relay needs no notifications. The trigger should therefore exist only on a polled outbox.
 --
 -- The function waits at most 2 seconds for its lock on the outbox, because writers queue behind a lock request. Two seconds
 -- are long enough for PostgreSQL to cancel an autovacuum that blocks the lock, which it does after deadlock_timeout (1

@@ -7,14 +7,14 @@
 -- "statements". The body handles the special cases in this order:
 --
 -- 1. If the ID or the headers are NULL, the body replaces them with their defaults.
--- 2. A writer can name an explicit topic for an event, but only a topic that the relay lists. That topic is stored with the
---    payload. The writer repeats it in the header __connect.outbox.topic, only so that the body can check it. If the topic
---    is accepted and the payload is not too large, the body removes that header, so that the header is not stored. If
---    either check fails, the header stays.
--- 3. The body passes a call that may have to be refused to the array form, which decides, and reports the reason for a
---    refusal. The condition is_for_array_form selects these calls. It is true if the transaction is read-only, or if the
---    topic's header is still there after step 2. It is also true for a binary payload or a tombstone, if the outbox does
---    not accept such events.
+-- 2. A writer can name an event's topic itself, provided that the relay's setting explicit.topics lists that topic. The
+--    topic is stored with the payload. The writer also passes the topic in the header __connect.outbox.topic, which only
+--    tells the body which topic to check. If the topic is accepted and the payload is not too large, the body removes that
+--    header, so that the header is not stored. If either check fails, the header stays, and step 3 applies.
+-- 3. Some calls may have to be refused. The body passes such a call to the array form, which decides whether to refuse it,
+--    and reports the reason. The condition is_for_array_form selects these calls. It is true if the transaction is
+--    read-only, or if the topic's header is still there after step 2. It is also true for a binary payload or a tombstone,
+--    if the outbox does not accept such events.
 CREATE FUNCTION outbox_template_row_form(entry outbox_registry, parts jsonb, statements text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

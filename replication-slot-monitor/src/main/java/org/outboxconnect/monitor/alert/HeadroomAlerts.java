@@ -24,9 +24,7 @@ import org.outboxconnect.monitor.verdict.Thresholds;
 
 /**
  * Raises the three alerts about a slot's headroom, which is the WAL that can still be written
- * before the slot is invalidated or the disk is full. The alerts report that the slot already
- * retains too much WAL, that its headroom will soon run out, or that its headroom is too small for
- * a one-hour outage of its reader.
+ * before the slot is invalidated or the disk is full. The first alert reports that the slot already retains too much WAL. The second reports that the headroom will soon run out. The third reports that the headroom is too small for a one-hour outage of the slot's reader.
  *
  * <p>The project's Prometheus alerting rules define the same alerts. This class fires an alert once
  * its condition has lasted for as long as the corresponding Prometheus rule requires. The findings

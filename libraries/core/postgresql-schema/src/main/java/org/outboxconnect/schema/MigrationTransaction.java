@@ -68,8 +68,7 @@ record MigrationTransaction(SchemaScripts part, int from, int to) {
   }
 
   /**
-   * Returns the transaction's SQL, and then the caller's own SQL ({@code followUp}) for each
-   * version that the transaction reaches.
+   * Returns the statements to run in this transaction. The SQL of the installation or migration comes first. It is followed by the caller's own SQL, which {@code followUp} supplies for each version after {@code from}, up to and including {@code to}.
    */
   List<String> statements(IntFunction<String> followUp) {
     Stream<String> ours =

@@ -20,9 +20,7 @@ import org.outboxconnect.schema.internal.OutboxProblem;
 /**
  * Replaces a publication whose name no connector can use, such as a name with capitals.
  *
- * <p>PostgreSQL decodes each change with the publication names that applied when the change was
- * written. After a simple rename, a connector would ask for the new name, which did not exist when
- * the events in the slot were written. Those events would be lost. This class therefore first
+ * <p>Renaming the publication would lose events. When PostgreSQL decodes a change, it looks the publication up in the catalog as it was when the change was written. After a rename, a connector would ask for the new name. That name did not exist when the events in the slot were written, so the connector would never receive them. This class therefore first
  * copies the slot's undelivered events into the outbox table and drops the slot. It then creates a
  * publication with the new name.
  */
@@ -78,9 +76,7 @@ final class PublicationChange {
 
   /**
    * Rejects the option {@code --publication} of {@code outboxctl recover} when all publication
-   * names are usable, and there is therefore nothing to replace. As an exception, the option is
-   * accepted if an outbox already uses the publication that the option names. That lets the user
-   * repeat a command that was interrupted after it had replaced the publication.
+   * names are usable, and there is therefore nothing to replace. However, the option is accepted if an outbox already uses the publication that the option names. A run of {@code recover} can be interrupted after it has replaced the publication, and the user must then be able to repeat the same command.
    */
   private void requireUnchanged(List<Diagnosis> diagnoses) {
     if (newName != null

@@ -18,7 +18,7 @@ public final class ProbeFilter {
 
   private final LongAdder dropped;
 
-  /** Creates the filter, and declares its counter. */
+  /** Creates the filter, and adds a counter of dropped probes to {@code counters}. */
   public ProbeFilter(PluginCounters counters) {
     dropped =
         counters.counter("probes-dropped-total", "Probes of OutboxCdcSource that were dropped");
@@ -38,9 +38,7 @@ public final class ProbeFilter {
   }
 
   /**
-   * Whether the row is a probe. A real event that was written with an earlier release may have the
-   * same aggregate type and event type as a probe, so the payload and the aggregate ID must match
-   * too.
+   * Whether the row is a probe. The aggregate type and the event type do not prove that, because a real event that was written with an earlier release may have the same two types. This method therefore also requires a probe's empty payload and numeric aggregate ID.
    */
   private static boolean isProbe(CapturedRow row) {
     return "outbox-probe".equals(row.textIfAny(Column.AGGREGATE_TYPE))

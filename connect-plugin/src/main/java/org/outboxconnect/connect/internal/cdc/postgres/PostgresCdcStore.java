@@ -49,8 +49,7 @@ public final class PostgresCdcStore implements CdcStore {
       """;
 
   /**
-   * Starts the reader of the slot that the connector is configured for: either Debezium or the
-   * direct reader, which decodes the WAL without Debezium.
+   * Starts reading the slot. Depending on the connector's configuration, the slot is read either by Debezium or by the direct reader, which decodes the WAL without Debezium.
    */
   public interface Reader {
     ChangeStream start(CdcConnection database, Catalog catalog, Position.Origin origin)

@@ -107,7 +107,7 @@ public enum FindingKind {
   /**
    * Whether a finding of this kind can be the cause of a finding of the other kind about the same
    * relay. Parked events never count as the effect of another finding, because they always need
-   * their own action. They also never count as the cause of a missing relay.
+   * their own action. Parked events also never count as the cause of {@link #NO_RELAY}, which means that no relay polls the outbox.
    */
   public boolean explains(FindingKind other) {
     return CAUSES_FIRST.contains(this)
@@ -128,8 +128,7 @@ public enum FindingKind {
 
   /**
    * The name of this condition in {@code outboxctl doctor}. The name is normally the {@link #label}
-   * with hyphens instead of underscores. The exceptions are the conditions that a release of {@code
-   * outboxctl} has already reported under another name, which they keep.
+   * with hyphens instead of underscores. However, if a released version of {@code outboxctl} already uses another name for the condition, the condition keeps that name.
    */
   public String rule() {
     return ruleName == null ? label().replace('_', '-') : ruleName;
@@ -151,8 +150,7 @@ public enum FindingKind {
   }
 
   /**
-   * Whether this kind of finding is about a slot's headroom, which is how close the slot is to a
-   * limit, such as the limit on the WAL that it may retain. The monitor reports findings of these
+   * Whether this kind of finding is about a slot's headroom. The headroom is the WAL that can still be written before the slot is invalidated or the disk is full. The monitor reports findings of these
    * kinds only in its log and to webhooks, and leaves them out of its status and metrics.
    * Prometheus raises the corresponding alerts with its own rules.
    */

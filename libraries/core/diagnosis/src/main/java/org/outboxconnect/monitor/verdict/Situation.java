@@ -23,7 +23,7 @@ import org.outboxconnect.monitor.sample.WalStatus;
 import org.outboxconnect.monitor.watch.Expectations;
 
 /**
- * Everything that the monitor's rules need to know in order to diagnose one existing slot.
+ * Everything that the monitor's rules need to know in order to diagnose one existing slot. A <i>rule</i> is a check that looks for a problem, and recommends what to do about it.
  *
  * @param server the data that the monitor's latest poll has read from the slot's server
  * @param slot the slot
@@ -33,8 +33,7 @@ import org.outboxconnect.monitor.watch.Expectations;
  * @param stuck whether the slot is failing to catch up
  * @param limits the thresholds of the rules
  * @param expectations the slots that should exist on the server
- * @param commands formats the commands that the advice recommends, for the slot's database and
- *     connector
+ * @param commands the formatter for the commands that the rules recommend. It fills in the slot's database and connector
  */
 record Situation(
     ServerSample server,
@@ -134,9 +133,7 @@ record Situation(
   }
 
   /**
-   * Whether the slot was unused, or its connector paused, a short time ago. After a connector
-   * resumes, it confirms nothing until its first offset flush. During that time, even WAL that has
-   * been unconfirmed for long is not a sign of a fault.
+   * Whether the slot has recently been unused, or its connector has recently been paused. After a connector resumes, it confirms nothing until its first offset flush. Until that flush, unconfirmed WAL is not a sign of a fault, however old that WAL is.
    */
   boolean hasJustResumed() {
     return history.wasHalted(limits.confirmFlat());
@@ -160,10 +157,9 @@ record Situation(
 
   /**
    * Whether a spill may be the reason why the slot is ahead of the offset that Kafka Connect has
-   * stored. A slot that is ahead normally means that events may have been skipped. A spill also
-   * moves the slot past that offset, but skips no events. If anything other than a spill had moved
-   * the slot, the outbox's status would report a possible gap. This method therefore returns true
-   * only if the slot has a {@link #cdcOutbox} whose status reports no gap.
+   * stored. Normally, a slot that is ahead of that offset may have skipped events. A spill also moves the slot past the offset, but skips no events.
+ *
+ * <p>Two conditions must hold. First, the slot must have a {@link #cdcOutbox}, because no spill is possible otherwise. Second, that outbox's status must report no possible gap, because it would report one if anything other than a spill had moved the slot.
    */
   boolean mayBeSpilled() {
     return cdcOutbox().filter(status -> status.possibleGap() == null).isPresent();
@@ -175,9 +171,7 @@ record Situation(
 
   /**
    * Whether heartbeats show that this slot's events are late. A sharded outbox has several slots,
-   * but reports only one delay, which is that of its slowest shard. The slowest shard may use
-   * another slot. This method therefore attributes the delay of a sharded outbox to this slot only
-   * while this slot is inactive.
+   * but reports only one delay, which is that of its slowest shard. That delay does not show which of the slots is behind. This method therefore attributes the delay of a sharded outbox to this slot only while this slot is inactive.
    */
   boolean isLate() {
     return outboxes().stream()

@@ -25,8 +25,7 @@ import org.outboxconnect.storeadmin.StoreAdminException;
 public record PostgresStatus(PostgresClient database, String table) {
 
   /**
-   * Finds the schemas whose function {@code outbox_read_status} may report on an outbox. The
-   * function must have the same owner as the outbox, or be on the search path. Several schemas can
+   * Finds the schemas in which to look for an outbox's status. Such a schema contains a function {@code outbox_read_status} that has the same owner as the outbox, or is on the search path. Several schemas can
    * match, because one owner can have run the outbox migrations in several schemas.
    */
   private static final String HOMES =
@@ -66,7 +65,7 @@ public record PostgresStatus(PostgresClient database, String table) {
       """;
 
   /**
-   * Returns a row if {@code outbox_first_waiting} may be called. Any role can create a function
+   * Returns a row if the SQL function {@code outbox_first_waiting} exists, can be trusted, and may be executed by this role. Any role can create a function
    * with this name, so the function is trusted only if it has the same owner as the outbox.
    */
   private static final String HAS_FIRST_WAITING =
@@ -83,19 +82,16 @@ public record PostgresStatus(PostgresClient database, String table) {
   private static final int MAX_FALLBACK_SECONDS = 180;
 
   /**
-   * Returns the query for the status of all outboxes that are registered in the schema {@code
-   * home}, which is a schema in which the outbox migrations ran. A caller can append conditions on
-   * the aliases {@code c} and {@code n}, which are each outbox's rows of pg_class and pg_namespace.
+   * Returns the query for the status of all outboxes that are registered in the schema {@code home}. The outbox migrations must have run in that schema. A caller can append a WHERE clause that uses two aliases: {@code c} is the outbox's row in pg_class, and {@code n} is its schema's row in pg_namespace.
    */
   public static String query(String home) {
     return ROWS.formatted(RelayInstance.column("c.oid"), home);
   }
 
   /**
-   * Returns the position at which a scan for the unpublished rows of a polled outbox can start. All
-   * rows before that position have been published. Vacuum cannot remove the index entries of those
-   * rows while an old snapshot exists, so a scan from the beginning would have to read all these
-   * entries. Before migration V26, the result is the lowest possible position.
+   * Returns the value of the column {@code position} at which a scan for the unpublished rows of a polled outbox can start. All rows before that position have been published. If the schema does not have migration V26 yet, the result is the lowest possible position.
+ *
+ * <p>A scan from the beginning can be slow. While an old snapshot exists, vacuum cannot remove the index entries of the published rows, so the scan would have to read all these entries.
    */
   public static long firstWaiting(Connection connection, String home, String table)
       throws SQLException {
@@ -188,9 +184,7 @@ public record PostgresStatus(PostgresClient database, String table) {
   }
 
   /**
-   * Reads the details of the oldest parked event, or returns null if they cannot be read. The
-   * event's ID is taken from the status row, because the monitor's role lacks the privilege to read
-   * that ID from the polling relay's table of parked events.
+   * Reads the details of the oldest parked event, or returns null if they cannot be read. The details come from the polling relay's table of parked events, or from {@code outbox_held}. The monitor's role may not read event IDs from the polling relay's table, so this method takes the ID from the status row.
    */
   private ParkedEvents.@Nullable Parked oldestParked(String home, ResultSet status)
       throws SQLException {

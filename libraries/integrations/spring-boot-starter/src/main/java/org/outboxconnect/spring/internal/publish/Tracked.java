@@ -60,8 +60,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   @Nullable SendWarnings warnings; // null until the transaction sends a Kafka record
 
   /**
-   * Whether the last check has begun, and will not run again. After that point, a failure can
-   * prevent the commit only by aborting the transaction in the database.
+   * Whether the last check has begun, and will not run again. If an event cannot be written after that point, no check is left to refuse the commit. The only way to prevent the commit is then to abort the transaction in the database.
    */
   boolean isPastLastCheck;
 
@@ -95,11 +94,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   Tracked(TransactionExecution transaction, PlatformTransactionManager manager) {
     this.execution = transaction;
     this.manager = manager;
-    // Collect the thread's resources that no other tracked transaction owns. Always include the
-    // resource of this transaction's manager, even if another transaction owns it. For example, a
-    // JPA transaction that has ended can leave its connection bound to the thread. The JDBC
-    // transaction manager then uses that connection for its new transaction, although the JPA
-    // transaction still counts as the connection's owner.
+    // Collect the thread's resources that no other tracked transaction owns. Also include the resource on which the manager has begun this transaction, even if that resource still has another owner. For example, a JPA transaction that has ended can leave its connection bound to the thread, and then still counts as the connection's owner. The JDBC transaction manager nevertheless uses that connection for its new transaction.
     Object begun =
         manager instanceof ResourceTransactionManager own
             ? TransactionSynchronizationManager.getResource(own.getResourceFactory())
@@ -165,10 +160,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Runs the Spring Boot starter's own statements, such as those that write an event. With a
-   * routing data source, a {@link RouteGuard} checks which database is selected for the
-   * application's first statement. This method tells that guard that the given statements are not
-   * the application's.
+   * Runs the Spring Boot starter's own statements, such as those that write an event. With a routing data source, a {@link RouteGuard} checks that the application's first statement is meant for the same database as the events that were written before it. This method tells that guard that the given statements are not the application's.
    */
   void runOwn(Runnable statements) {
     if (route == null) {
@@ -197,10 +189,9 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Marks the transaction for rollback because one of its events could not be written. This method
-   * joins the transaction as a participant, and sets the rollback-only flag on the participant's
-   * status, so that the commit throws. If the flag were set on the status of the code that began
-   * the transaction, Spring would roll back without an exception.
+   * Marks the transaction for rollback because one of its events could not be written. The commit then throws.
+ *
+ * <p>Spring throws at the commit if a participant has set the rollback-only flag. If the code that began the transaction has set the flag, Spring rolls back without an exception. This method therefore joins the transaction as a participant, and sets the flag on the participant's {@code TransactionStatus}.
    */
   void setRollbackOnly() {
     lacksEvent = true;
@@ -264,10 +255,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
       }
       lastCheck.run();
     } catch (UnexpectedRollbackException e) {
-      // Throw an IllegalStateException instead, and keep this exception so that reportRefusal can
-      // throw it after the rollback. If an UnexpectedRollbackException were thrown here, Spring
-      // would assume that the transaction is already rolled
-      // back, and Spring's cleanup would then commit it.
+      // Do not throw the UnexpectedRollbackException here. Spring would assume that the transaction is already rolled back, and Spring's cleanup of the connection would then commit it. Throw an IllegalStateException instead, and keep the original exception, so that reportRefusal can throw it after the rollback.
       refusal = e;
       throw new IllegalStateException(e.getMessage());
     } catch (AbortedTransactionException aborted) {
@@ -328,11 +316,10 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   /**
    * Notes that Spring is about to commit or roll back, and whether a participant has failed.
    *
-   * <p>{@link #hasReleased} needs this note, because the status that Spring passes to {@link
+   * <p>{@link #hasReleased} needs to know whether this method was called, because the status that Spring passes to {@link
    * #afterCompletion} does not prove that the transaction has ended. Suppose that a BEFORE_COMMIT
    * callback throws UnexpectedRollbackException. Spring then reports a rollback that it has not
-   * performed. Spring does not call this method in that case, so the missing note shows that the
-   * transaction may still be open.
+   * performed. It also does not call this method, so {@code isCompleting} stays false. That tells {@link #hasReleased} that the transaction may still be open.
    */
   @Override
   public void beforeCompletion() {

@@ -55,8 +55,7 @@ final class TenantRelays {
 
   /**
    * The databases that had already received events ({@link #written}) when the last search for new
-   * tenants began. Only these databases can be reported as having no relay. For a database that
-   * received its first events later, the next search may still start a relay.
+   * tenants began. Only these databases can be reported as having no relay. If a database received its first events after that search began, a report would be premature, because the next search may still start a relay for it.
    */
   private volatile Set<String> reviewed = Set.of();
 
@@ -65,7 +64,7 @@ final class TenantRelays {
 
   /**
    * One target of the router, with either its relay or the problem that keeps the relay from
-   * starting. A read replica needs no relay, so both fields are null for it.
+   * starting. A read replica needs no relay, so both {@code relay} and {@code problem} are null for it.
    */
   private record Tenant(
       String key,
