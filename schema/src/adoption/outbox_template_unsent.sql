@@ -1,18 +1,20 @@
 -- Returns the SQL condition for the rows of an adopted table (see outbox_adopt) that still have to be forwarded to the
 -- outbox. outbox_template_backlog selects these rows, and outbox_count_unsent counts them.
 --
--- adoption.backlog says where the unsent events were at the time of the adoption. Unless they were in the table, the
--- condition is "false". If they were in the table, a row has to meet all of these requirements:
--- - The row is waiting, which means that the program that published the table before the adoption would send it.
+-- Before the adoption, another program published the table's rows. adoption.backlog says where that program's unsent events
+-- were at the time of the adoption. If they were in a slot, or if no existing row was to be sent, the condition is "false".
+-- If they were in the adopted table, a row has to meet all of these requirements:
+-- - The row is waiting, which means that the other program would send it.
 -- - The row does not meet adoption.presumed_sent, the condition for rows that the adoption treats as already sent.
 -- - The row is not listed as forwarded in outbox_adoption_rows. This requirement applies only to an adoption that keeps
 --   such a list.
 --
--- It is normally enough to look up the row's ID in that list, because the adopted table's trigger deletes a row's entry
--- when the row is deleted. But suppose that the trigger was missing for a while (has_gap). The application may then have
--- deleted a listed row, and reused its ID for a new event. To detect that, the condition also compares the row with the
--- fingerprint in the list's entry. A fingerprint consists of three hashes: of the aggregate ID and the event type, of the
--- creation time, and of the payload. A row with a listed ID counts as a new event in these cases:
+-- For the last requirement, it is normally enough to look up the row's ID in the list, because the adopted table's trigger
+-- deletes a row's entry when the row is deleted. But suppose that the trigger was missing for a while (has_gap). The
+-- application may then have deleted a listed row, and reused its ID for a new event. To detect that, the condition also
+-- compares the row with the fingerprint in the list's entry. A fingerprint consists of three hashes: one of the aggregate
+-- ID and the event type, one of the creation time, and one of the payload. A row with a listed ID counts as a new event in
+-- these cases:
 -- - Its aggregate ID or its event type differs.
 -- - Both its creation time and its payload differ. A difference in only one of the two is tolerated, because a migration of
 --   the application's table can change the text of the time or of the payload.

@@ -1,14 +1,15 @@
--- Records that the connector is about to confirm an LSN to its slot, by calling outbox_cdc_confirm. It also stores in
--- outbox_reads how far the connector has read each outbox. OutboxCdcSource calls it instead of outbox_cdc_confirm when it
--- uses probes.
+-- Calls outbox_cdc_confirm, which records that the connector is about to confirm an LSN to its slot. This function also
+-- stores in outbox_reads how far the connector has read each outbox. If OutboxCdcSource uses probes, it calls this function
+-- instead of calling outbox_cdc_confirm directly.
 --
 -- "outboxes" and "read_lsns" are parallel arrays. They give, for each outbox, the LSN of the newest row or probe that has
 -- arrived through the slot.
 --
--- outbox_reads.lost_lsn is set if a probe did not arrive through the slot, and holds the end of the WAL at the time when
--- that loss was reported. While lost_lsn is set, writers store fallback rows. This function clears lost_lsn once a later
--- row or probe has arrived, which shows that the slot delivers the outbox's rows again. The function also clears a lost_lsn
--- that lies beyond the end of the WAL, because such an LSN comes from another server or timeline.
+-- The function can also clear outbox_reads.lost_lsn. When the connector reports that a probe has not arrived through the
+-- slot, that column is set to the current end of the WAL. While the column is set, writers store fallback rows. This
+-- function clears it in two cases:
+-- - A row or probe from that LSN or later has arrived, which shows that the slot delivers the outbox's rows again.
+-- - lost_lsn lies beyond the end of the WAL, so it must come from another server or timeline.
 CREATE FUNCTION outbox_cdc_confirm_reads(slot text, lsn pg_lsn, outboxes oid[], read_lsns pg_lsn[]) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

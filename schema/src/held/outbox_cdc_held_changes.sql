@@ -5,7 +5,8 @@
 -- If the counter has changed, the function returns its new value as "changes", and two lists of topics whose events have to
 -- wait. missing_topics are the topics that do not exist. parked_topics are the topics that are blocked by a parked event. A
 -- parked event normally blocks only its own aggregate, but it blocks its whole topic if its column holds_topic is true.
--- That column is set for the second event of a topic that makes the Connect task fail within ten minutes.
+-- That column is set after a repeated failure. Suppose that event A makes the Connect task fail, and is parked. Within ten
+-- minutes, while A is still parked, event B of the same topic also makes the task fail. holds_topic is then set for B.
 CREATE FUNCTION outbox_cdc_held_changes(slot text, known bigint, OUT changes bigint, OUT missing_topics text[], OUT parked_topics text[])
 RETURNS SETOF record
 LANGUAGE sql STABLE SECURITY DEFINER

@@ -1,10 +1,10 @@
 -- Replaces columns of a parked event with the values in the JSON object "corrections". Operators call it, directly or
 -- through outboxctl. The event stays parked until outbox_release is called.
 --
--- If the CDC relay has parked the event, the function changes the event in outbox_held. The event keeps its sequence number
--- ("place") in that table, so the later events of its aggregate stay behind it. The slot can send ("repeat") the
--- uncorrected event again, for example after a restart of the relay. The function therefore adds an entry to
--- outbox_held_discards, which makes the relay skip the uncorrected event.
+-- If the CDC relay has parked the event, the function changes the event in outbox_held. The column "place" orders the
+-- events in that table. The event keeps its place, so the later events of its aggregate stay behind it. The slot can repeat
+-- the original, uncorrected event, for example after a restart of the relay. The function therefore adds an entry to
+-- outbox_held_discards, which makes the relay skip the original.
 --
 -- If the polling relay has parked the event, the event is not in outbox_held. It stays in the outbox table, and the table
 -- <outbox>_parked lists it as parked.

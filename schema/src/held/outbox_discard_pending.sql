@@ -1,14 +1,14 @@
 -- Discards a batch of undelivered events. outboxctl selects the events from the result of outbox_pending_events, and passes
 -- all batches in one transaction. event_ids and lsns identify the events, and is_last is true for the last batch.
 --
--- 1. The function deletes the events from outbox_held, where the CDC relay stores parked and held events. It does not
---    delete spilled events, which cannot be discarded. It records the deleted events in outbox_held_discards, so that the
---    CDC relay omits them if the slot sends them again.
--- 2. It marks the events' unpublished rows in the outbox table as published, and records their IDs in outbox_discarded. An
---    operator can later have published rows sent again with "outboxctl replay". That command omits the events in
+-- 1. The function deletes the events from outbox_held, where the CDC relay stores parked and held events. That table also
+--    stores spilled events. Those cannot be discarded, so the function leaves them there.
+-- 2. It records the deleted events in outbox_held_discards, so that the CDC relay omits them if the slot sends them again.
+-- 3. It marks the events' unpublished rows in the outbox table as published, and records their IDs in outbox_discarded.
+--    That record is for the command "outboxctl replay", which sends published rows again. The command omits the events in
 --    outbox_discarded, unless the operator names them by ID.
--- 3. It calls outbox_resume_repaired. After the last batch, that function makes the relays pick up the changes of all
---    batches.
+-- 4. It calls outbox_resume_repaired. After the last batch, that function makes the relays notice the discarded events of
+--    all batches.
 CREATE FUNCTION outbox_discard_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

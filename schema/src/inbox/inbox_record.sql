@@ -2,10 +2,11 @@
 -- duplicates. The Java client and the function inbox_first_time call it in the transaction that applies the messages.
 --
 -- 1. It turns synchronous_commit on for this transaction if the setting is off. The caller commits a Kafka offset after
---    this transaction, so a crash must not undo the transaction.
--- 2. It runs an insert of no rows with ON CONFLICT. That statement fails unless the table has the unique key (consumer,
---    message_id) and the caller has the privilege to read the key's columns. Step 4 needs both. This check reports a
---    missing key or privilege at once, even if the batch has no duplicates.
+--    this transaction. If a crash of PostgreSQL then undid the transaction, Kafka would not redeliver the messages, and
+--    their effects would be lost.
+-- 2. It checks that the table has the unique key (consumer, message_id), and that the caller has the privilege to read the
+--    key's columns. The check is an insert of no rows with ON CONFLICT, which fails if either is missing. Step 4 needs
+--    both, but runs only for a batch with duplicates. Without the check, the problem would stay hidden until then.
 -- 3. It tries a plain insert of all IDs. If that succeeds, there are no duplicates.
 -- 4. If the plain insert violates a unique key, it inserts the IDs again with ON CONFLICT, and returns those that were not
 --    inserted. ON CONFLICT names only the key (consumer, message_id), so a conflict on any other index raises an error.
@@ -18,8 +19,8 @@
 -- plain insert therefore reaches the duplicates first, and has done little work when it fails.
 --
 -- The function has no search_path of its own, so the name "inbox" refers to the same table as in the caller's own
--- statements. It runs with the caller's privileges, so a search_path that the caller chooses gives the caller no further
--- access.
+-- statements. That is safe because the function runs with the caller's privileges: a caller gains no further access by
+-- choosing a search_path.
 CREATE FUNCTION inbox_record(consumer text, message_ids uuid[]) RETURNS SETOF uuid
 LANGUAGE plpgsql VOLATILE
 AS $function$

@@ -21,9 +21,9 @@ COMMENT ON FUNCTION outbox_partition_kept_because(regclass, regclass, name[]) IS
 -- 2. Every row of the partition is marked as published.
 -- 3. Every slot in "slots" has confirmed the end LSN.
 --
--- The function looks up the partition's name first, and uses that name instead of the regclass in its query of the rows.
--- Another session may drop the partition in the meantime. The regclass of a dropped table is printed as a number, which
--- would cause a syntax error in the query.
+-- Another session may drop the partition while this function runs. The regclass of a dropped table is printed as a number,
+-- which would cause a syntax error in the query for unpublished rows. The function therefore looks up the partition's name
+-- first, and builds that query from the name.
 CREATE FUNCTION outbox_partition_undelivered(outbox regclass, candidate regclass, slots name[]) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,28 +1,31 @@
 -- Records a possible gap for each outbox of a slot. The view outbox_status shows "reason" and the period of the gap to the
--- operator. outboxctl calls this function, and so do the functions that find a slot lost, undecodable or advanced.
+-- operator. outboxctl calls this function, and so do the functions that find that a slot is lost, cannot be decoded or has
+-- been advanced.
 --
--- "is_slot_loss" means that the slot has lost events. A lost event can be restored if it has a safety copy, so the gap then
--- omits the time during which writers stored copies. After a slot loss, the function also clears outbox_copying.read_from,
--- the LSN since which the slot has skipped no WAL. As a result, outbox_restore_copies restores the copies of the lost
--- events.
+-- is_slot_loss is true if the slot has lost events. An event that has a safety copy can still be restored, which has two
+-- consequences:
+-- - The gap omits the time during which writers stored copies.
+-- - The function clears outbox_copying.read_from. That column holds the LSN since which the slot has skipped no WAL, and
+--   outbox_restore_copies restores only the copies before that LSN. Clearing the column lets it restore the copies of the
+--   lost events too.
 --
+-- Below, an event is called safe if Kafka has acknowledged it, or if outboxctl spill has moved or copied it into a table.
 -- For each outbox, the function does the following:
 --
 -- 1. It skips an outbox that does not use the slot. The registry has a default slot name even for such an outbox, so the
 --    name alone proves nothing. A polled outbox is always skipped. An outbox without a registered relay is skipped if its
---    publication exists, but the table is not published.
--- 2. After a slot loss, it computes copied_since, the time from which every event has a safety copy. copied_since stays
---    NULL if the copies cannot be relied on. For example, the write functions may lack the current code for storing copies,
---    because a schema migration was unable to regenerate them. Or some role may be able to write events without the write
---    functions, and so without copies.
--- 3. It skips the outbox if every event before copied_since is safe, because then nothing is missing. An event is safe if
---    Kafka has acknowledged it, or if outboxctl spill has moved or copied it into a table.
+--    publication exists and the outbox table is not published.
+-- 2. If is_slot_loss is true, it computes copied_since, the time from which every event has a safety copy. copied_since
+--    stays NULL if the copies cannot be relied on. For example, the write functions may lack the current code for storing
+--    copies, because a schema migration was unable to regenerate them. Or some role may be able to write events without the
+--    write functions, and so without copies.
+-- 3. It skips the outbox if every event before copied_since is safe. The later events have copies, so nothing is missing.
 -- 4. It stores the reason in outbox_registry.
 -- 5. It stores the start of the gap in outbox_gap_starts, if that time is known. The start is the time up to which every
 --    event is safe. A start that lies in the future is deleted, because it was recorded before the server's clock was set
 --    back.
--- 6. It stores the end of the gap, which is copied_since or the present, whichever is earlier. If an earlier gap has not
---    been cleared, the period includes that gap too.
+-- 6. It stores the end of the gap, which is copied_since or the present, whichever is earlier. If the operator has not
+--    cleared an earlier gap, the stored period covers both gaps.
 CREATE FUNCTION outbox_record_gap(slot text, reason text, is_slot_loss boolean) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

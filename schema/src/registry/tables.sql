@@ -4,27 +4,27 @@
 -- - slot_name and publication_name lack the suffix of a shard. The view outbox_shards has the full names.
 -- - relay is "cdc" or "polling" once a relay of that kind has registered, and "switching" once relays of both kinds have
 --   registered. relay_since is the time at which that value, or the slot, was last changed.
--- - messages_until is infinity while the relay reads logical decoding messages. Only then does the write function
---   <table>_emit write such messages. After the write function has stopped writing them, open transactions can still commit
---   some. A value other than infinity is therefore a deadline: the relay accepts only the messages that were committed up
---   to that time.
+-- - messages_until is the latest commit time of a logical decoding message that the relay accepts. It is infinity while the
+--   relay is configured to read such messages, and only then does the write function <table>_emit write them. When the
+--   function stops writing messages, open transactions can still commit some. The column then gets a finite time, which is
+--   the deadline for those commits.
 -- - publication_entry identifies the catalog rows that put the table into its publications. The CDC relay computes the
---   value with the function outbox_publication_entry, and stores it at each check. If the function later returns a
---   different value, a publication has been changed.
+--   value with the function outbox_publication_entry, and stores it each time it checks the outbox. If the function later
+--   returns a different value, a publication has been changed.
 -- - retired_after is set while the outbox's slot is retired, which means given up on purpose. The script
 --   recovery/retire_slot.sql sets it to the last value of the outbox's column "position", and admin/3_slot.sql clears it.
---   In between, writers keep every row in the table and flag it as a fallback row.
+--   In between, writers store every event as a fallback row.
 -- - possible_gap and possible_gap_at are the reason and the time of the latest possible gap.
 -- - adopted_publication names the publication of an earlier connector, if outbox_adopt took it over together with that
---   connector's slot. Other programs may need the updates and deletes that it publishes, so outboxctl neither restricts it
---   to inserts nor drops it.
+--   connector's slot. Other programs may need the updates and deletes that this publication includes, so outboxctl neither
+--   restricts the publication to inserts nor drops it.
 -- - publish_errors, publish_error, publish_error_at and quarantined_events hold what the relays report through
 --   outbox_relay_report.
--- - binary_payloads is true once a relay, or a call of outbox_allow_binary, has declared that the relay can publish binary
---   payloads and tombstones.
--- - text_only_relays lists the relays that have declared that they cannot publish binary payloads and tombstones. A CDC
---   relay is listed under its slot's name, and the polling relay as "polling relay". The write functions refuse such events
---   while a listed relay serves the outbox. The entry of a former relay has no effect.
+-- - binary_payloads is true once a relay has reported that it can publish binary payloads and tombstones. A call of
+--   outbox_allow_binary can also set the column, before a relay has started.
+-- - text_only_relays lists the relays that have reported that they cannot publish binary payloads and tombstones. A CDC
+--   relay is listed under its slot's name, and the polling relay as "polling relay". The write functions refuse binary
+--   payloads and tombstones while a listed relay serves the outbox. The entry of a former relay has no effect.
 CREATE TABLE outbox_registry (
   outbox_table        regclass    NOT NULL,
   slot_name           text        NOT NULL,

@@ -1,18 +1,20 @@
 -- Replays (publishes again) the outbox rows whose published_at this transaction has set to NULL. outbox_note_unmarked has
--- collected those rows in the table outbox_unmarked. This is the function of that table's deferred trigger, so it runs at
+-- collected those rows in the table outbox_unmarked. That table has a deferred trigger, which calls this function at
 -- commit, once for each collected row. The first call takes all collected rows of the outbox, and the later calls find
 -- nothing to do.
 --
--- If the slot works, the function sends the rows through the slot, by deleting and reinserting them. Their published_at
--- then has to be set again, which is called marking:
--- - The housekeeping function outbox_mark_published marks most of the rows, once the slot has confirmed this commit.
--- - outbox_baseline returns a value of the column "position". Rows up to that position may be older than the slot, so
---   outbox_mark_published never marks them. This function therefore marks those rows itself.
+-- If the slot works, the function deletes and reinserts the rows, so that the relay reads them from the slot again.
+-- Afterwards, each row has to be marked, which means that its published_at is set again. Who marks a row depends on the
+-- outbox's baseline. The baseline is a value of the column "position", which outbox_baseline returns.
+-- - A row above the baseline was written after the slot was created. The housekeeping function outbox_mark_published marks
+--   the row once the slot has confirmed this commit.
+-- - A row at or below the baseline may be older than the slot, so outbox_mark_published never marks it. This function
+--   therefore marks the row itself.
 --
 -- If the rows cannot be sent through the slot, the outcome depends on the kind of relay in outbox_registry:
 -- - The kind "unknown" means that no relay has registered, or that Debezium's PostgresConnector reads the outbox. The
 --   function then leaves the rows as they are.
--- - With any other kind, the function makes the rows fallback rows.
+-- - With any other kind, the function turns the rows into fallback rows.
 CREATE FUNCTION outbox_replay_unmarked() RETURNS trigger
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

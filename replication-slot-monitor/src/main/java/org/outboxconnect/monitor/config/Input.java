@@ -48,11 +48,9 @@ final class Input {
   final List<SecretFile<?>> files = new ArrayList<>();
 
   /**
-   * Collects all configuration keys; null when a real configuration is read. A key is declared only
-   * by the call of the {@link Section} method that reads it. To list the keys, the monitor
-   * therefore reads an empty configuration, and each such call adds its key to this list. During
-   * that reading, every group of settings is read once although it is not configured, so that no
-   * key is missed.
+   * Collects all keys that a configuration can have; null when a real configuration is read.
+ *
+ * <p>The monitor has no separate list of its keys. A key is named only in the call of the {@link Section} method that reads its value. To find all keys, the monitor therefore reads an empty configuration, and each of those calls adds its key to this list. So that no key is missed, the monitor then also reads each optional group of settings, and one item of each list of groups.
    */
   final @Nullable List<Key> catalog;
 
@@ -60,7 +58,7 @@ final class Input {
   record Variable(String value, String origin) {}
 
   /**
-   * A declared setting, or a group of settings. {@code variable} is the name of its environment
+   * Describes a setting, or a group of settings. {@code variable} is the name of its environment
    * variable, and is empty for a group. In {@code path} and {@code variable}, the index 0 stands
    * for any item of a list.
    */

@@ -112,7 +112,7 @@ public final class RecoverCommand extends Subcommand {
    *
    * @param possibleGap the reason why {@code TRANSIENT} events may have been lost; null if no
    *     possible gap is recorded
-   * @param deliveredUntil a time before which all events were delivered, if it is known
+   * @param deliveredUntil a time before which all events were delivered; null if no such time is known
    */
   record Result(
       String outbox,
@@ -165,8 +165,7 @@ public final class RecoverCommand extends Subcommand {
                 .toList());
     Plan plan = new Procedure(control, replacement).plan(diagnoses, deleteResent);
     if (!plan.isEmpty()) {
-      // If the slots are waiting for standbys, warn about that before the plan runs, because a step
-      // that reads a slot would wait for those standbys too.
+      // PostgreSQL can be configured to hold a logical slot back until certain standbys have received the WAL. A step of the plan that reads the slot would then have to wait too. So warn about any standby that holds a slot back before the plan runs.
       diagnoses.forEach(each -> each.standbys.forEach(context.output()::warning));
     }
     boolean applied = change.apply(plan);

@@ -136,11 +136,9 @@ public final class DirectStream implements ChangeStream {
   }
 
   /**
-   * Runs a call of the driver, and aborts the connection if the call takes too long.
-   *
-   * <p>This method also ends a read that is stuck in the middle of a message, although reads do not
-   * run through it. The stuck read holds the driver's lock, so the next status update blocks.
-   * Status updates do run through this method, which then aborts the connection.
+   * Makes a call to the JDBC driver, and aborts the connection if the call takes too long.
+ *
+ * <p>Status updates use this method, but reads do not. It nevertheless protects reads too. Suppose that a read is stuck in the middle of a message. That read holds the driver's lock, so the next status update blocks. This method then aborts the connection, which also ends the read.
    */
   private <T> T watched(CdcConnection.Work<T> call) throws SQLException {
     Future<?> abort = timer.schedule(this::abort, MAX_SILENCE.toMillis(), TimeUnit.MILLISECONDS);
@@ -180,8 +178,7 @@ public final class DirectStream implements ChangeStream {
   }
 
   /**
-   * Reads a batch of changes. The batch ends when it has a record and the socket has no more data,
-   * when it is full, or when nothing arrives within the idle time.
+   * Reads a batch of changes. The batch ends when it is full, or when it has a record and the socket has no more data. While the batch is empty, this method waits for data, for up to {@link CdcConfig#idleWait}.
    */
   @Override
   public List<SourceRecord> poll() throws SQLException, InterruptedException {
@@ -210,9 +207,7 @@ public final class DirectStream implements ChangeStream {
     ByteBuffer message = stream.readPending();
     SQLException failure = failedStatus;
     if (message == null && failure != null) {
-      // Report the failed status update. It may be the only sign that the connection is lost. If
-      // the user's socket factory has replaced PeekingSocketFactory, a read cannot tell a closed
-      // connection from an idle connection.
+      // Report the failed status update. The user may have configured a socket factory other than PeekingSocketFactory. A read then cannot tell a closed connection from an idle one, so the failed update is the only sign that the connection is lost.
       throw failure;
     }
     return message == null && pace.pauseIfBusy() ? stream.readPending() : message;
