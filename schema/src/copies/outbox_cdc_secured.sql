@@ -1,13 +1,14 @@
 -- Records in outbox_copying how far outboxctl spill has secured the events of a slot. The command secures an event either
--- by moving it out of the slot into a table, or by storing a safety copy of it. The function returns the stored value of
--- "copied", so that a later run of the command can continue from that LSN.
+-- by moving it out of the slot into a table, or by storing a safety copy of it. The function returns the column copied_lsn,
+-- so that a later run of the command can continue copying from that LSN.
 --
--- - "copied" is the LSN before which the events of every committed transaction have been copied. NULL keeps the stored
+-- - "copied" is the new value of copied_lsn. The events of every transaction that committed before this LSN have been
+--   copied. NULL keeps the stored value.
+-- - "spilled" is a point in time. Every event that was written before that time has been secured. NULL keeps the stored
 --   value.
--- - "spilled" is the time before which every event has been moved or copied. NULL keeps the stored value.
--- - "forces_copies", if true, makes writers store a safety copy of each new event from the time forced_at on. They stop
---   when Kafka has acknowledged every record up to a later time than forced_at. A writer caches its decision about copies
---   for one second, so it may not start to copy at once. The function therefore sets forced_at one second into the future.
+-- - "forces_copies" is whether writers have to store a safety copy of each new event. The column forced_at holds the time
+--   at which they must start. A writer caches its decision about copies for one second, so the function sets forced_at one
+--   second into the future. Copying is forced until Kafka has acknowledged every record up to a time after forced_at.
 CREATE FUNCTION outbox_cdc_secured(slot text, copied pg_lsn, spilled timestamptz, forces_copies boolean) RETURNS pg_lsn
 LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -7,12 +7,13 @@
 --
 -- Two more steps take locks that block the relays, so they run only after the last batch:
 --
--- 1. For the CDC relay, it increments the counter outbox_held_slots.operator_changes. When the relay sees the new number,
---    it reads its held events again. A changed event may have been a fallback row, whose original could still be waiting to
---    be sent. The function calls outbox_delete_repeats, which keeps the relay from sending that original.
--- 2. For the polling relay, it deletes the changed events from <outbox>_parked, so that they are not parked any more. Until
---    this transaction commits, the relay sees the events unchanged, and may park some of them after their batch has run.
---    The function locks <outbox>_parked first, so that it also deletes the entries of those events.
+-- 1. For the CDC relay, the function increments the counter outbox_held_slots.operator_changes. When the relay sees the new
+--    number, it reads its held events again. The function also calls outbox_delete_repeats. If a corrected or discarded
+--    event was a fallback row, that call keeps the relay from sending the original version of the event.
+-- 2. The polling relay lists its parked events in the table <outbox>_parked. The function deletes the entries of the
+--    corrected and discarded events, so that those events are not parked any more. This cannot be done batch by batch.
+--    Until this transaction commits, the relay sees the events unchanged, so it may park an event whose batch has already
+--    run. The function therefore locks <outbox>_parked, and then deletes the entries for all batches.
 --
 -- Step 2 has to find the changed rows of all batches. It recognizes them by their xmin, which equals the ID of the current
 -- transaction. All batches must therefore share one transaction. They must not use savepoints either, because a row that is

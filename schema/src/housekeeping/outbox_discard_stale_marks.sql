@@ -1,15 +1,18 @@
--- Deletes an outbox's entry in outbox_marks if that entry is stale, and returns whether it did so. The entry contains the
--- baseline, which is a value of the outbox's column "position". outbox_mark_published and outbox_resend assume that every
--- outbox row above the baseline has reached the slot. They call this function first, because that assumption is wrong in
--- two cases:
+-- Deletes an outbox's entry in outbox_marks if that entry is stale, and returns whether it did so.
+--
+-- The entry contains the "baseline", which is a value of the outbox's column "position". outbox_mark_published and
+-- outbox_resend assume that every outbox row with a higher position has reached the slot. If that assumption is wrong, the
+-- entry is stale: a row that the relay never received could be marked as published, or left out of a resend. Both functions
+-- therefore call this function first. It detects two cases:
 --
 -- 1. There are fallback rows above the baseline, and no relay has registered for the outbox. This happens if Debezium's
 --    PostgresConnector reads the slot, because that connector does not register. Suppose that its slot is lost and then
---    recreated. The events that were written in between are fallback rows, which PostgresConnector does not publish. These
---    rows are the only sign that the slot was recreated.
+--    recreated. The events that were written while the slot was lost are fallback rows, which PostgresConnector does not
+--    publish. These rows are the only sign that the slot was recreated.
 -- 2. A table was attached to the outbox as a partition, and already had unpublished rows above the baseline. Those rows
---    were not inserted into the outbox, so they have not reached any slot. The function recognizes them by their xmin,
---    which is at least as old as the xmin of the partition's entry in pg_inherits.
+--    were not inserted into the outbox, so they have not reached any slot. Attaching the table created its row in
+--    pg_inherits. The function therefore looks for outbox rows whose xmin is at least as old as the xmin of that catalog
+--    row.
 CREATE FUNCTION outbox_discard_stale_marks(outbox regclass) RETURNS boolean
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,7 @@
 -- Holds the state of the function outbox_mark_published. That function "marks" the RETAINED rows that the CDC relay has
 -- published, which means that it sets their column published_at. This small, frequently updated table has one row for each
--- outbox. The table lets the function distinguish the outbox rows that the current slot has seen from those that were
--- written before that slot was created.
+-- outbox. The current slot cannot deliver the outbox rows that were committed before the slot was created. This table lets
+-- the function tell those rows from the later ones.
 --
 -- A row of this table applies only while these four columns match the current setup:
 --
@@ -10,17 +10,17 @@
 -- - slot_name is the slot that the row applies to.
 -- - shards is the number of slots that share the outbox's events. If there are several, each slot is named
 --   <slot_name>_<shards>_<index of the shard>.
--- - publication_entry lists the OIDs and versions (xmin) of the catalog rows that put the table into the publication. These
---   values change if the publication is altered, or if the table is removed from it and added again. Events that were
---   written in between may not have been published.
+-- - publication_entry lists the OIDs and versions (xmin) of the catalog rows that put the outbox table into the
+--   publication. These values change if the publication is altered, or if the outbox table is removed from the publication
+--   and added again. Events that were written while the publication was different may not have been published.
 --
 -- The remaining columns record the progress:
 --
 -- - baseline is the last value that had been assigned to the outbox's column "position" at a time when the slot was known
 --   to exist. Rows up to that position may have been committed before the slot was created, so they are never marked.
 -- - noted_positions lists the unmarked rows that were visible to the previous call of outbox_mark_published.
--- - noted_lsn is the end of the WAL, which that call read afterwards. The commits of all noted rows lie before this LSN, so
---   the rows have been published once the slot has confirmed it.
+-- - noted_lsn is the end of the WAL, which that call read after it had listed the rows. The commits of all those rows lie
+--   before this LSN, so the rows have been published once the slot has confirmed the LSN.
 CREATE TABLE outbox_marks (
   outbox_table      regclass NOT NULL,
   system_identifier bigint   NOT NULL,

@@ -1,6 +1,7 @@
--- Returns the row filter of a shard's publication, in the form in which PostgreSQL prints it, or NULL if a single shard
--- publishes all rows. "shards" is the number of shards, and "shard" is an index that starts at 0. The view outbox_shards
--- shows the result, and the checks of a publication compare it with the actual filter.
+-- Returns the row filter that a shard's publication must have, or NULL if a single shard publishes all rows. "shards" is
+-- the number of shards, and "shard" is an index that starts at 0. The view outbox_shards shows the result. The result is
+-- written exactly as PostgreSQL prints a filter, so that it can be compared with the publication's actual filter when the
+-- publication is checked.
 --
 -- The filter selects rows by a hash of the aggregate ID. It clears the sign bit of the hash, because mod would return a
 -- negative shard index for a negative hash. The script admin/2_publication.sql creates the publications, and must use the

@@ -2,13 +2,14 @@
 -- lists the events that it still has to send (see outbox_replay_start). The function returns the number of events that it
 -- took off that queue. The caller, usually "outboxctl replay", commits and calls the function again until it returns 0.
 --
+-- The function takes these steps:
 -- 1. It locks the replay's row in outbox_replays. Concurrent callers therefore take turns, and the events stay in order.
 -- 2. It takes up to "batch" events off the queue, in the order of the column "position", and checks that the relay can
 --    publish them.
--- 3. It hands the events to the relay. It adds the header outboxReplayId, and outboxReplayFor if the replay is for one
---    consumer.
--- 4. It checks that a replay is still possible, and fails if it is not. This check comes after step 3 instead of before it,
---    because the slot can be lost while large rows are written.
+-- 3. It hands the events to the relay, by inserting them into the outbox again. Each event gets the header outboxReplayId.
+--    If the replay is for one consumer, each event also gets the header outboxReplayFor.
+-- 4. It checks that a replay is still possible, and fails if it is not. The check comes after step 3, because the slot can
+--    be lost while that step inserts large rows.
 -- 5. It updates the replay's count of sent events, and marks the replay as completed if the queue is empty.
 CREATE FUNCTION outbox_replay_step(batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox') RETURNS integer
 LANGUAGE plpgsql VOLATILE
@@ -67,8 +68,7 @@ COMMENT ON FUNCTION outbox_replay_step(integer, regclass) IS
 -- Each copy gets a new row ID. The function generates one UUIDv7, and replaces its last eight hexadecimal digits with a
 -- counter. Such consecutive IDs are cheaper to generate and to index than random IDs.
 --
--- The relay still publishes the event with the IDs and the creation time of the original, which it takes from these headers
--- of the copy:
+-- The relay still publishes the event with the original's IDs and creation time. It reads them from the copy's headers:
 -- - __outbox.eventId holds the original's row ID, for the Kafka header eventId.
 -- - __outbox.id holds the value for the Kafka header "id". That is also the original's row ID, unless the original has its
 --   own header __outbox.id.

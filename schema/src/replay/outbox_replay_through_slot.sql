@@ -4,11 +4,12 @@
 --
 -- The relay publishes only the inserts that it reads from the slot, so each row has to be inserted again:
 -- 1. One statement deletes the rows, and reinserts them with the added headers. The INSERT sorts the deleted rows by
---    "position". That sort has to read all its input first, so all rows are deleted before the first is reinserted. The
---    outbox limits the size of a row's headers. A row without enough room below that limit (see outbox_replay_fits) is
---    reinserted without the added headers.
+--    "position". That sort has to read all its input first, so all rows are deleted before the first is reinserted.
 -- 2. An UPDATE gives the rows their original headers back. The relay still publishes the added headers, because it reads
 --    the insert from the WAL. The function fails if the UPDATE does not find every row.
+--
+-- The outbox limits the size of a row's headers. If a row has no room for the added headers (see outbox_replay_fits), step
+-- 1 reinserts that row with its original headers only.
 --
 -- The rows end up as they were, so other transactions see no change. The relay reads ordinary inserts with the original
 -- event IDs, so the replay works with every version of the connector.

@@ -1,8 +1,8 @@
 -- Generates all write functions of an outbox. "entry" is the outbox's row in outbox_registry. outbox_regenerate calls this
 -- function. The steps are:
 --
--- 1. Relax the table's constraints, so that they allow binary payloads. This step comes first, because the source of
---    <table>_emit contains a copy of the constraints' conditions.
+-- 1. Relax the table's constraints, so that they allow binary payloads. This step comes first, because step 2 copies the
+--    constraints' conditions into the source of <table>_emit.
 -- 2. Generate <table>_write, <table>_append and <table>_emit. Each has a row form, which writes one event, and an array
 --    form, which writes several.
 -- 3. Create the trigger that publishes a row again when its published_at is set to NULL.
@@ -11,9 +11,10 @@
 -- 5. Create overloads of the row form that take the aggregate ID as a bigint or a uuid.
 -- 6. Create an overload of the array form that takes the event IDs as text[] instead of uuid[].
 --
--- The overload of step 6 takes its other arrays as varchar[], whereas the original array form takes them as text[]. Suppose
--- that a call passes the IDs without a type, and the other arrays as text[]. If the overload also took text[], both
--- functions would fit that call equally well. With varchar[], the original fits better, so PostgreSQL still chooses it.
+-- The overload of step 6 must not make calls of the original array form ambiguous. Suppose that a call passes the IDs
+-- without a type, and the other arrays as text[]. The original takes those other arrays as text[]. If the overload did too,
+-- both functions would fit the call equally well. The overload therefore takes them as varchar[], so that the original fits
+-- better and PostgreSQL chooses it.
 CREATE FUNCTION outbox_generate_functions(entry outbox_registry) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -123,16 +124,16 @@ COMMENT ON FUNCTION outbox_relax_constraints(regclass) IS 'Private: part of outb
 -- <table><mode> for one event. A new wrapper is given the owner and the privileges of that write function.
 -- outbox_generate_functions calls outbox_create_wrapper.
 --
--- - parameters lists the wrapper's parameters that follow aggregate_type, aggregate_id and event_type.
--- - arguments lists the two expressions that the wrapper passes as the payload and the headers.
--- - purpose becomes the beginning of the wrapper's COMMENT.
+-- - "parameters" lists the wrapper's parameters that follow aggregate_type, aggregate_id and event_type.
+-- - "arguments" lists the two expressions that the wrapper passes as the payload and the headers.
+-- - "purpose" becomes the beginning of the wrapper's COMMENT.
 --
--- The source of each generated wrapper begins with the comment line in the constant made_here. No wrapper is created if the
--- write function is missing, or if the wrapper's name is too long or taken. The name is taken if an existing function with
--- that name does not begin with that line, or does not have the same owner as the write function.
+-- No wrapper is created if the write function is missing, or if the wrapper's name is too long or is taken by a function
+-- that is not a generated wrapper. A generated wrapper is recognized by two signs: its source begins with the comment line
+-- in the constant made_here, and it has the same owner as the write function.
 --
--- A wrapper that would not change is not replaced. This avoids needless DDL, because a relay also runs this code, and a
--- PostgreSQL event trigger may refuse DDL from the relay's role. outbox_create_writer follows the same rule.
+-- A relay also runs this code, and a PostgreSQL event trigger may refuse DDL from the relay's role. To avoid needless DDL,
+-- a wrapper that would not change is not replaced. outbox_create_writer follows the same rule.
 CREATE FUNCTION outbox_create_wrapper(outbox regclass, mode text, suffix text, parameters text, arguments text, purpose text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -57,8 +57,8 @@ public interface PendingEvents {
    * @param reason why the event is parked, or why it waits for its topic
    * @param aggregate a key that identifies the event's aggregate; events with the same key are
    *     published in order
-   * @param topic its topic; null unless the relay has recorded it
-   * @param content its headers and payload, which may be null unless they were requested
+   * @param topic the event's topic; null unless the relay has recorded it
+ * @param content the event's headers and payload. Both may be null if the caller has not requested them with {@code withContent}
    */
   record Pending(
       String id,

@@ -18,8 +18,7 @@ import org.apache.kafka.connect.data.SchemaBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The column types whose values the connector can convert without Debezium. Each conversion
- * produces the same value as Debezium would.
+ * The column types whose values the connector can convert without Debezium. For every type except {@link #OTHER}, the conversion produces the same value as Debezium would.
  */
 public enum ColumnType {
   TEXT,
@@ -33,7 +32,7 @@ public enum ColumnType {
   BYTEA,
 
   /**
-   * Any other type, which none of an outbox's standard columns has. The value stays in PostgreSQL's
+   * Any other type. None of an outbox's standard columns has such a type. The value stays in PostgreSQL's
    * text form, whereas Debezium would convert it.
    */
   OTHER;

@@ -7,14 +7,14 @@ import java.util.Map;
  * affect the others.
  *
  * @param identity the values that identify the server
- * @param settings its settings
- * @param checkpoint its last checkpoint
+ * @param settings the server's settings
+ * @param checkpoint the server's last checkpoint
  * @param writers the open transactions that have a transaction ID
- * @param prepared prepared transactions
- * @param statistics decoding statistics by slot
+ * @param prepared the transactions that are prepared for a two-phase commit
+ * @param statistics each slot's decoding statistics
  * @param archiver the WAL archiver's statistics
  * @param walDirectory the size of the server's WAL
- * @param lacksStandbys whether commits wait, because too few synchronous standbys confirm them
+ * @param lacksStandbys whether commits are blocked because too few synchronous standbys confirm them
  * @param copiesBytes the size of the safety copies in the polled database
  */
 public record Surroundings(

@@ -17,7 +17,7 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
  */
 final class SlotRules {
 
-  /** Advice to drop a slot always includes this warning. */
+  /** The warning about the events that are lost if an operator drops a slot. */
   static final String DROP_WARNING =
       "Dropping a slot loses every transient and WAL-message event that it has not delivered; schema/recovery/retire_slot.sql copies them to the table first";
 
@@ -128,9 +128,7 @@ final class SlotRules {
   }
 
   /**
-   * Detects an unused logical slot on a standby that is not synced from the primary. Such a slot is
-   * typically left over from when the standby was the primary. It retains WAL, and also prevents
-   * PostgreSQL from syncing the primary's slot to this standby.
+   * Detects a standby's logical slot that is neither in use nor synced from the primary. Such a slot is typically left over from when the standby was the primary. The leftover slot retains WAL, and also prevents PostgreSQL from syncing the primary's slot to this standby.
    */
   static Optional<Judgement> orphaned(Situation now) {
     if (!now.server().isStandby()
@@ -152,8 +150,7 @@ final class SlotRules {
   }
 
   /**
-   * Detects on the primary that a standby has no usable copy of a failover slot, which is a slot
-   * that PostgreSQL should sync to the standbys. One possible cause is the leftover slot that
+   * Detects that a standby has no usable copy of one of the primary's failover slots. A failover slot is a slot that PostgreSQL should sync to the standbys. This rule examines the primary. One possible cause of the fault is the leftover slot that
    * {@link #orphaned} detects on the standby.
    */
   static Optional<Judgement> unsynced(Situation now) {

@@ -53,8 +53,7 @@ final class SqlSession implements StoreSession {
     reader.useLanes(hasLanes);
     endAbandoned();
     // If begin() fails because the database's reply is lost, its insert may still have created the
-    // lease. The next session must then end that lease, and it ends those in store.abandoned. So
-    // keep the lease in that set until begin() has succeeded.
+    // lease. That lease must be ended. Each new session ends the leases in store.abandoned, so keep this lease in that set until begin() has succeeded.
     store.abandoned.add(lease.id);
     store.call(sql -> lease.begin(sql, store.instance));
     store.abandoned.remove(lease.id);
@@ -196,8 +195,7 @@ final class SqlSession implements StoreSession {
   }
 
   /**
-   * Returns an object that marks events as published by updating the two halves of a batch in
-   * parallel. It does so because marking takes the database longer than all the relay's other work.
+   * Returns an object that marks events as published. The database needs more time for marking than for all the relay's other work, so the object updates the two halves of a batch in parallel.
    */
   @Override
   public Optional<Marks> openMarks() {

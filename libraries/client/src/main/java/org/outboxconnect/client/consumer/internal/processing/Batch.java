@@ -62,8 +62,7 @@ public final class Batch {
    * The offset that may be committed to Kafka for a partition, and the checkpoint that is committed
    * with it.
    *
-   * @param checkpoint the lowest {@code finished_to} that the database can have if it has lost
-   *     nothing
+   * @param checkpoint an offset that the partition's {@code finished_to} is known to have reached
    */
   public record Commit(long offset, long checkpoint) {}
 
@@ -81,8 +80,7 @@ public final class Batch {
    * @param positions the consumer's position in each partition after the poll. A position can be
    *     more than one past the last record, because it skips Kafka's transaction markers
    * @param checkpoints the checkpoint of every assigned partition
-   * @param mirrored the partitions whose checkpoint was committed in another Kafka cluster, from
-   *     which the topic has been mirrored
+   * @param mirrored the partitions that have been mirrored from another Kafka cluster, and whose checkpoint was committed in that other cluster
    */
   public Batch(
       ConsumerRecords<byte[], byte[]> polled,
@@ -122,7 +120,7 @@ public final class Batch {
     return all;
   }
 
-  /** The lowest {@code finished_to} that the database can have if it has lost nothing. */
+  /** The partition's checkpoint, which its {@code finished_to} is known to have reached. */
   long checkpoint(TopicPartition partition) {
     Commit commit = commits.get(partition);
     return commit == null ? checkpoints.getOrDefault(partition, 0L) : commit.checkpoint;
