@@ -1,17 +1,21 @@
--- Removes fallback rows that the connector has finished with. OutboxCdcSource calls it when Kafka has acknowledged the
--- rows, or when their events have been stored in outbox_held. A flag is a row of outbox_fallback that marks an outbox row
--- as a fallback row. "lsns", "positions" and "ids" are parallel arrays that identify the flags.
+-- Cleans up fallback rows that the CDC relay does not have to read again. The connector OutboxCdcSource calls this function
+-- when Kafka has acknowledged the rows' events, or when those events have been stored in outbox_held to be sent later.
 --
--- 1. The function refuses any table that is not a registered outbox of the function's owner. The function runs with its
---    owner's privileges, and so do the triggers that it fires. Without this check, a caller could pass another table, and
---    have that table's triggers run with those privileges.
--- 2. It deletes the flags. It looks up each flag and each outbox row by its key instead of using a join. With a join,
---    outdated statistics could make the planner read all waiting fallback rows.
+-- Each fallback row has a "flag", which is a row of outbox_fallback that marks the outbox row as a fallback row. The
+-- arguments "lsns", "positions" and "ids" are parallel arrays that identify the flags. The function works in four steps:
+--
+-- 1. It refuses the table "outbox" unless that table is a registered outbox that belongs to the function's owner. The
+--    function runs with its owner's privileges, and so do the triggers that it fires. Without this check, a caller could
+--    pass another table, and have that table's triggers run with those privileges.
+-- 2. It deletes the flags.
 -- 3. It deletes the outbox rows of those flags, except for rows that were written in the mode RETAINED.
 -- 4. It sets published_at of the RETAINED rows. It skips a row whose event is in outbox_held, because that event has not
 --    reached Kafka yet. outbox_cdc_held_outcomes sets published_at when the held event is delivered.
 --
--- The function never changes an outbox row that had no flag when it was called.
+-- The function never changes an outbox row that had no flag when the function was called.
+--
+-- Each flag and each outbox row is looked up by its key instead of with a join. With a join, outdated statistics could make
+-- the planner read the whole backlog of fallback rows.
 CREATE FUNCTION outbox_cdc_delivered(outbox regclass, lsns pg_lsn[], positions bigint[], ids uuid[])
 RETURNS void
 LANGUAGE plpgsql

@@ -1,20 +1,24 @@
 -- Corrects a batch of undelivered events, and releases them to be sent. outboxctl selects the events from the result of
--- outbox_pending_events, and passes all batches in one transaction. is_last is true for the last batch.
+-- outbox_pending_events, and calls this function once for each batch. All calls share one transaction, and is_last is true
+-- in the last call.
 --
 -- The arrays have one element for each event. event_ids and lsns identify the events. The arrays whose names start with
--- new_ hold the corrected values: new_types has the aggregate types, and new_ids has the aggregate IDs. A NULL in one of
--- these arrays leaves that column of the event unchanged.
+-- new_ hold the corrected values. In particular, new_types has the aggregate types, and new_ids has the aggregate IDs. A
+-- NULL element leaves that column of the event unchanged.
 --
 -- The function works in four steps:
 --
--- 1. It corrects the events that are stored in outbox_held. The relay sends the events with the same aggregate_hash in the
---    order of the column "place". The UPDATE changes neither column, so an event stays in order with the events of its
---    original aggregate, even if its aggregate type or ID is corrected. All conditions of the UPDATE except the one on
---    event_id are wrapped in IS TRUE. The planner can then use only the index on event_id, whatever the statistics say.
--- 2. It lists the events from step 1 in outbox_held_discards. The slot can deliver ("repeat") the uncorrected version of an
---    event again, for example after a restart of the relay. The entry makes the relay omit that version.
+-- 1. It corrects the events that are stored in outbox_held. The relay groups those events by the column aggregate_hash, and
+--    sends each group in the order of the column "place". The UPDATE changes neither column. An event therefore stays in
+--    order with the events of its original aggregate, even if its aggregate type or ID is corrected.
+-- 2. It adds an entry to outbox_held_discards for each event from step 1. The slot can deliver ("repeat") the original,
+--    uncorrected event again, for example after a restart of the relay. The entry makes the relay skip the original, so
+--    that the corrected event replaces it.
 -- 3. It corrects the events that are unpublished rows of the outbox table.
--- 4. It calls outbox_resume_repaired, which makes the relays pick up the changes after the last batch.
+-- 4. It calls outbox_resume_repaired. After the last batch, that function makes the relays pick up the corrected events.
+--
+-- The UPDATE of step 1 wraps all its conditions in IS TRUE, except the one on event_id. The planner cannot use an index for
+-- a wrapped condition, so it can choose only the index on event_id, whatever the statistics say.
 CREATE FUNCTION outbox_correct_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean,
   new_types text[], new_ids text[], new_event_types text[], new_payloads jsonb[], new_headers jsonb[]) RETURNS void
 LANGUAGE plpgsql VOLATILE

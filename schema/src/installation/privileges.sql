@@ -1,17 +1,17 @@
--- Sets the owner and the initial privileges of new outbox objects. scripts/migration copies this block into the
--- installation script and into each migration that adds objects. That script fills in new_names with the names of those
--- objects, and routines_by_role with the new routines that each kind of role needs. The block then does the following:
+-- Sets the owner and the initial privileges of new outbox objects. This block is a template, which scripts/migration copies
+-- into the installation script and into each migration that adds objects. In each copy, new_names is filled with the names
+-- of the new objects, and routines_by_role with the new routines that each kind of role needs. The block has four steps:
 --
--- 1. It gives each new object to the owner of the table outbox, and revokes the privileges of PUBLIC, except on the objects
---    in keeps_default_privileges. PUBLIC may execute outbox_check_event, because a CHECK constraint of the outbox calls
---    that function for every role that inserts or changes a row.
+-- 1. It makes the owner of the table "outbox" the owner of each new object. It also revokes the privileges of PUBLIC, with
+--    two exceptions. The objects in keeps_default_privileges keep their privileges. And PUBLIC may execute
+--    outbox_check_event, because a CHECK constraint calls that function whenever any role inserts or changes an outbox row.
 -- 2. It lets the roles that make backups read the new tables, because pg_dump fails if it cannot read a table.
--- 3. It grants the new routines to the existing relays, monitors and scheduled jobs. The script admin/1_roles.sql decides
---    what each role may do, but those programs must keep working until an administrator runs that script again.
---    typical_routine names one routine for each kind of role. A role that may already call that routine is taken to be of
---    that kind, and gets the new routines for that kind.
--- 4. It adds the new names to the list in the function outbox_object_names, where the tools of earlier releases look for
---    our objects.
+-- 3. It grants the new routines to the roles of existing relays, monitors and scheduled jobs. Normally, the script
+--    admin/1_roles.sql grants these privileges, but the programs must keep working until an administrator reruns that
+--    script. To find the roles, the block uses typical_routine, which names one routine for each kind of role. For example,
+--    a role that may already call outbox_cleanup is taken to be a housekeeper, and gets the new routines for housekeepers.
+-- 4. It adds the new names to the list that the function outbox_object_names returns. The tools of earlier releases use
+--    that list to find our objects.
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');

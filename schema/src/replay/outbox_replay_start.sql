@@ -4,7 +4,7 @@
 --
 -- The arguments from "ids" to "until" select the events, as in outbox_replay_events. "label" is only stored in
 -- outbox_replays. A consumer's inbox normally skips a replayed event as a duplicate. If "for_consumer" names a consumer,
--- that consumer applies the events once more, while all others skip them.
+-- that consumer applies the events once more, and all other consumers still skip them.
 --
 -- outbox_cleanup does not delete rows that are in the queue, but it cannot see the new entries before this transaction
 -- commits. The function therefore takes an advisory lock that makes outbox_cleanup wait until then.

@@ -9,10 +9,10 @@
 -- - "changes" holds the pgoutput message with the change itself.
 -- - "relation_numbers" holds an index into "relations", which contains the pgoutput messages that describe the tables.
 --
--- Each row of outbox_held must belong to an outbox. A change that names no outbox is therefore stored under one of the
--- slot's outboxes (default_outbox). outbox_cdc_hold does the same for held events.
+-- Each row of outbox_held must belong to an outbox. If a change has 0 in "outboxes", it is therefore stored under one of
+-- the slot's outboxes (default_outbox). outbox_cdc_hold does the same for held events.
 --
--- The changes get consecutive numbers in the column "place".
+-- The changes get consecutive numbers in the column outbox_held.place, which records their order.
 --
 -- The column outbox_spills.relay_session identifies the only connection of the relay that may read the spilled changes. The
 -- function clears that column. A connector that connected to the slot before this spill therefore has to reconnect before

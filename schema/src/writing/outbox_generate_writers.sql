@@ -2,29 +2,30 @@
 -- write function gets two overloads: the row form writes one event, and the array form writes several. "entry" is the
 -- outbox's row in outbox_registry. outbox_generate_functions calls this function.
 --
--- Each write function stands for a write mode, but that mode is only a preference. If the relay could not read an event in
--- that mode, the generated function writes the event in a mode that the relay can read. <table>_append always writes rows
--- that stay in the table. What <table>_write and <table>_emit do depends on the registry:
+-- <table>_append implements the write mode RETAINED, and always writes rows that stay in the table. <table>_write
+-- implements TRANSIENT, and <table>_emit implements WAL_MESSAGE. These two functions use their own mode only if the relay
+-- can read events in that mode. What they write therefore depends on the registry:
 --
--- - With a polling relay, both functions also write rows that stay.
--- - If both kinds of relay have registered (entry.relay is 'switching'), both functions write fallback rows. They also
---   write fallback rows while the slot is retired. A retired slot is a slot that has been dropped on purpose.
--- - In all other cases, both functions first check that the outbox's slots work. If the slots work, each function writes in
---   its own mode. If not, it writes fallback rows.
+-- - With a polling relay, they write rows that stay in the table.
+-- - If a CDC relay and a polling relay have both registered (entry.relay is 'switching'), they write fallback rows.
+-- - If the slot has been dropped on purpose (entry.retired_after is set), they also write fallback rows.
+-- - In all other cases, they first check that the outbox's slots work. If the slots work, each function writes in its own
+--   mode. If not, it writes fallback rows.
 --
--- A partitioned outbox has no <table>_write. That function may use ctid to delete the rows that it has just inserted, and a
--- ctid is not unique across partitions.
+-- Even when the slots work, <table>_emit writes logical decoding messages only if all of the following conditions are met.
+-- Otherwise it writes rows.
 --
--- <table>_emit writes logical decoding messages only if all of these conditions are met, and writes rows otherwise:
---
--- - The relay reads such messages.
+-- - The relay reads logical decoding messages.
 -- - The outbox has only one shard. With several shards, every shard would publish every message.
--- - No constraint of the table reads a column that a message lacks. A message could not be checked against such a
---   constraint.
+-- - The table's constraints use only columns that a message also contains. A message could not be checked against a
+--   constraint on any other column.
 --
--- On PostgreSQL 15 and later, <table>_write and <table>_emit set stats_fetch_consistency to none, because their check of
--- the slots reads each slot's statistics. Without that setting, a long transaction would keep seeing the statistics as it
--- first read them.
+-- A partitioned outbox gets no <table>_write. Under SERIALIZABLE, that function uses ctid to delete the rows that it has
+-- just inserted, and a ctid is not unique across partitions.
+--
+-- The check of the slots reads each slot's statistics. By default, a long transaction would keep seeing the statistics as
+-- it first read them. To prevent that, <table>_write and <table>_emit set stats_fetch_consistency to none on PostgreSQL 15
+-- and later.
 CREATE FUNCTION outbox_generate_writers(entry outbox_registry) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -14,7 +14,7 @@ import org.outboxconnect.client.internal.jdbc.InboxRecorder;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
-/** Records messages on a database other than PostgreSQL. Thread-safe. */
+/** Records message IDs in the inbox table of a database other than PostgreSQL. Thread-safe. */
 final class SqlInboxRecorder implements InboxRecorder {
 
   private final String consumer;
@@ -83,7 +83,7 @@ final class SqlInboxRecorder implements InboxRecorder {
   }
 
   /**
-   * Refuses a table whose unique key misses a duplicate, or treats different rows as duplicates.
+   * Refuses an inbox table whose unique key allows a duplicate row, or treats different rows as duplicates.
    * This method inserts test rows instead of reading the catalog, which differs on every database.
    */
   private static void requireKey(Sql sql, Table inbox, String what) throws SQLException {

@@ -11,12 +11,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name the cluster's unique name, which is the value of the metric label {@code
  *     connect_cluster}
- * @param urls REST interfaces of its workers, tried in order
- * @param login for HTTP basic authentication; null for none
- * @param connectors the connectors that read from slots
+ * @param urls the URLs of the workers' REST interfaces, which the monitor tries in order
+ * @param login the credentials for HTTP basic authentication; null if none are used
+ * @param connectors the connectors to monitor, each with the slot that it reads, if it has one
  * @param restart the policy for restarting failed tasks; null if the monitor restarts no task
- * @param discoverFor the database servers whose connectors the monitor discovers by itself; empty
- *     to monitor only those listed in {@code connectors}
+ * @param discoverFor the database servers whose connectors the monitor discovers by itself; if the list is empty, the monitor watches only the connectors in {@code connectors}
  */
 public record ConnectClusterConfig(
     String name,
@@ -33,7 +32,7 @@ public record ConnectClusterConfig(
     discoverFor = List.copyOf(discoverFor);
   }
 
-  /** Creates a cluster that monitors only the listed connectors, without discovery. */
+  /** Creates settings with which the monitor watches only the listed connectors, without discovery. */
   public ConnectClusterConfig(
       String name,
       List<URI> urls,
@@ -44,7 +43,7 @@ public record ConnectClusterConfig(
   }
 
   /**
-   * User of the REST interface.
+   * The credentials for the workers' REST interface.
    *
    * @param user the user name
    * @param password supplies the password; it is called for each request, so that the password can
@@ -56,7 +55,7 @@ public record ConnectClusterConfig(
    * A connector and its slot.
    *
    * @param name the connector's name
-   * @param server name of a {@link ServerConfig}
+   * @param server the name of the connector's database server, as given in its {@link ServerConfig}
    * @param slot the connector's slot on that server; null if the connector has no slot, or if the
    *     slot's name is to be read from the connector's settings
    */
@@ -67,7 +66,7 @@ public record ConnectClusterConfig(
    * task has run for as long as the maximum backoff.
    *
    * @param attempts the maximum number of consecutive restarts of a task
-   * @param firstWait time between the failure and the first attempt
+   * @param firstWait the first backoff, which is the time between a task's failure and the first restart
    * @param longestWait the maximum backoff
    */
   public record Restart(int attempts, Duration firstWait, Duration longestWait) {}

@@ -50,7 +50,7 @@ final class JavaCalls {
   /** The initializers of the local variables that are never assigned again. */
   private final Map<String, Expression> values = new HashMap<>();
 
-  /** The variables that hold an object which the method created. */
+  /** The variables that the scanned method initializes with {@code new}. */
   private final Set<String> created = new HashSet<>();
 
   /**
@@ -247,8 +247,7 @@ final class JavaCalls {
   /**
    * Converts a string expression into an {@link Argument#text()}, in which each variable is
    * replaced by a placeholder. For example, {@code Topics.PREFIX + ".events"} becomes {@code
-   * ${Topics.PREFIX}.events}. The function {@code qualified} turns a variable's name into the name
-   * in its placeholder. {@link Settings} later looks up the value under that name.
+   * ${Topics.PREFIX}.events}. {@link Settings} later looks up the value of each placeholder by its name. The function {@code qualified} takes a variable's name, and returns the name to use in the placeholder.
    */
   static String text(Expression value, UnaryOperator<String> qualified) {
     if (value instanceof StringLiteralExpr literal) {

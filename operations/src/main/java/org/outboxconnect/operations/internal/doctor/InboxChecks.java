@@ -60,9 +60,7 @@ final class InboxChecks {
       return;
     }
     new HardeningChecks(database, report).inboxRowSecurity(schema.get());
-    // The client library accepts only schema names that match this pattern. If the name does not
-    // match, find the inbox's tables through the search path, as the consumers of such an inbox
-    // also do.
+    // The client library accepts only schema names that match this pattern. If the schema has any other name, consumers have to find the inbox's tables through the search path, so this check does the same.
     Optional<String> named = schema.filter(name -> name.matches("[\\w-]{1,63}"));
     Backend.of(database.connection())
         .findDefect(named.map(InboxSchema::named).orElse(InboxSchema.SEARCH_PATH))
@@ -93,10 +91,7 @@ final class InboxChecks {
         "Pruning after %s could let an event be applied twice, so outboxctl cleanup refuses, and the inbox grows"
             .formatted(keep);
     switch (reason.kind()) {
-      // Do not report OFFSETS_EXPIRE, because it never comes without OFFSETS_SET_BACK, which is
-      // reported below. Both reasons concern a topic that keeps its records for longer than the
-      // inbox keeps its rows. The user can only accept both risks together, with the option
-      // --trust-offsets.
+      // If a topic keeps its records for longer than the inbox keeps its rows, a consumer could apply old records again. That can happen if its offsets are reset (OFFSETS_SET_BACK), or if they expire (OFFSETS_EXPIRE). The option --trust-offsets accepts both risks at once, so OFFSETS_EXPIRE never occurs without OFFSETS_SET_BACK. One warning is enough, so only OFFSETS_SET_BACK is reported.
       case OFFSETS_EXPIRE -> {}
       case CONSUMER_UNKNOWN, KAFKA_UNREADABLE, NO_OFFSETS ->
           report.unchecked("Inbox pruning", reason.problem());

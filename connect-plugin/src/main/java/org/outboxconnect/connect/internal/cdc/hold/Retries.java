@@ -41,10 +41,9 @@ final class Retries {
   }
 
   /**
-   * Reloads the events that are parked after a failure. {@link Release} calls this method at the
-   * start of each <i>pass</i>, which is one reading of the whole table. The set of these events
-   * changes only when the task connects to the slot, or when an operator retries or discards an
-   * event. Each of those actions starts a pass, so one call per pass is enough.
+   * Reloads the list of events that were parked because they caused a task to fail.
+ *
+ * <p>{@link Release} reads the whole table from time to time. Each such reading is a <i>pass</i>, and begins with a call of this method. The list changes only when the task connects to the slot, or when a parked event is retried or discarded. Each of those actions starts a pass, so one call per pass is enough.
    */
   void reload() throws SQLException {
     if (!store.canRetry()) {
@@ -59,9 +58,9 @@ final class Retries {
   }
 
   /**
-   * Whether the aggregate has an event that was parked because it caused a task to fail. Such an
-   * event can make all events of its topic wait. {@link Release} exempts the events of this
-   * aggregate from that wait, because the parked event may itself be waiting for one of them.
+   * Whether the aggregate has an event that was parked because it caused a task to fail.
+   *
+   * <p>Suppose that B is such an event, and that all events of B's topic have to wait until B is delivered. B may itself have to wait for A, an earlier event of the same aggregate. If A waited for B like the rest of the topic, neither event could ever be sent. If this method returns true, {@link Release} therefore does not make the aggregate's events wait with the rest of the topic.
    */
   boolean hasFailedEvent(long aggregate) {
     return aggregates.contains(aggregate);
@@ -87,8 +86,7 @@ final class Retries {
   }
 
   /**
-   * Reads a parked event for a retry. The result is empty if anything but the SMTs and converters
-   * keeps the event from being sent.
+   * Reads a parked event for a retry. The result is empty if the event could not be sent even if the SMTs and converters accepted it, for example because its topic is missing.
    */
   private Optional<Release.Sent> read(long sequence, Position offset) throws SQLException {
     HeldStore.Row row = store.parked(sequence).orElse(null);

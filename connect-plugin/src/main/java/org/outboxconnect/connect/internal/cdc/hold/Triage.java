@@ -51,7 +51,7 @@ public final class Triage {
   record Event(SourceRecord record, SourceRecord change, @Nullable CapturedRow row) {
 
     /**
-     * Hashes the aggregate's type and ID, with FNV-1a and a final mix. The hash is stored, so the
+     * Hashes the aggregate's type and ID, with FNV-1a followed by a step that mixes the bits. The hash is stored in the database, so the
      * algorithm must never change.
      */
     long aggregateHash() {
@@ -169,9 +169,9 @@ public final class Triage {
 
   /**
    * Decides like {@link #decide}, but does not hold an event merely because its topic is in {@link
-   * #parkedTopics}. The events of such a topic wait for one parked event. Use this method for an
-   * event that may be that parked event, or an earlier event of the same aggregate. If these events
-   * waited for the topic too, none of the topic's events could ever be sent.
+   * #parkedTopics}.
+   *
+   * <p>Suppose that the events of a topic wait until the parked event B is delivered. If that rule also applied to B, or to an earlier event of B's aggregate, B could never be sent, and the topic would wait forever. Use this method for any event that may be B or such an earlier event.
    */
   Decision decideDespiteHeldTopic(Event event) {
     if (event.row == null) {

@@ -5,8 +5,7 @@ import static java.util.Objects.requireNonNull;
 import java.util.Optional;
 
 /**
- * The result of one of the monitor's queries, which are called probes: a value, or the reason why
- * there is none. A missing value never counts as healthy.
+ * The result of a <i>probe</i>, which is one of the monitor's queries. A reading holds either a value, or the reason why the value is missing. The monitor never takes a missing value as a sign of health.
  *
  * @param <T> type of the value; immutable
  */
@@ -19,8 +18,7 @@ public sealed interface Reading<T> {
     /** The server's version is too old to provide the value. */
     NOT_ON_THIS_VERSION,
     /**
-     * The server returned an error, or the connection broke. The detail starts with PostgreSQL's
-     * SQLSTATE.
+     * The server returned an error, or the connection broke. {@link Unknown#detail} starts with PostgreSQL's SQLSTATE.
      */
     FAILED,
     /** The statement or a lock wait timed out. */
@@ -37,7 +35,7 @@ public sealed interface Reading<T> {
   /**
    * A reading that has a value.
    *
-   * @param found what was found
+   * @param found the value
    * @param <T> its type
    */
   record Known<T>(T found) implements Reading<T> {
@@ -52,8 +50,7 @@ public sealed interface Reading<T> {
    * A reading that has no value.
    *
    * @param reason why the value is missing
-   * @param detail for a missing privilege, the role to grant; for a failed query, the SQLSTATE and
-   *     the server's error message
+   * @param detail further information about the reason. For a missing privilege, it is the role to grant. For a failed query, it is the SQLSTATE and the server's error message
    * @param isUnreachable whether the server is down, refuses the login or is out of resources
    * @param <T> the type that a value would have
    */

@@ -24,8 +24,7 @@ import org.outboxconnect.records.internal.row.Column;
 import org.outboxconnect.records.internal.row.OutboxRow;
 
 /**
- * The rules that a row must satisfy so that Debezium's EventRouter, the converters, the producer
- * and the broker accept it. It caches the topics that it has accepted; see {@link TopicNames} for
+ * The rules that an outbox row must satisfy so that Debezium's EventRouter, the converters, the producer and the broker accept it. An instance caches the topic names that have passed its checks; see {@link TopicNames} for
  * thread safety.
  */
 public final class RowRules {
@@ -42,13 +41,13 @@ public final class RowRules {
   /**
    * Creates the rules.
    *
-   * @param types which aggregate types are allowed; empty means all
-   * @param pattern how topics are named
+   * @param types the allowed aggregate types; an empty set allows all types
+   * @param pattern the pattern that turns an aggregate type into a topic name
    * @param explicit the topics that an event may name as its destination, in place of the topic of
    *     its aggregate type
    * @param quarantineTopic the quarantine topic, to which no event may be routed
    * @param maxBytes the limit for a record's key, value and headers together
-   * @param selection which headers the record will have
+   * @param selection the settings that determine which headers the record will have
    */
   public RowRules(
       Set<String> types,
@@ -66,8 +65,7 @@ public final class RowRules {
   }
 
   /**
-   * Checks that the topic pattern gives a valid topic for each listed type, that is, for each
-   * aggregate type that the settings allow.
+   * Checks that the topic pattern gives a valid topic for each aggregate type that is listed in the setting {@code aggregate.types}.
    *
    * @throws ConfigException if a listed type gives an unusable topic name, if the pattern is a
    *     constant name that is unusable, or if the topics of two listed types collide because Kafka
@@ -235,9 +233,7 @@ public final class RowRules {
    * Builds the message for an aggregate type that the setting {@code aggregate.types} does not
    * list. The message names the type's topic, because that topic may not have been created yet.
    *
-   * <p>If the type or its topic is too long to quote, the message gives only the type's length. The
-   * type's length needs a check of its own, because the topic pattern may have no placeholder for
-   * the type. A type of any length then gives a valid topic.
+   * <p>If the type or its topic is too long to quote, the message gives only the type's length. Checking the topic alone would not be enough. If the topic pattern has no placeholder for the type, even a very long type gives a valid topic.
    */
   private String unlisted(String type) {
     String topic = pattern.topicOf(type);

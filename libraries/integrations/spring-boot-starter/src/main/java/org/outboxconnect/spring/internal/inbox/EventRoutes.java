@@ -67,7 +67,7 @@ final class EventRoutes {
     for (Class<?> each : subtypes.of(parameter)) {
       Optional<EventClass> event = EventClass.of(each);
       // A subtype can inherit its event type from the @AggregateEvent annotation of a supertype.
-      // The event type then does not identify the subtype. So deserialize such events as the
+      // In that case, the event type does not show which subtype an event has. So deserialize such events as the
       // supertype, and let the JSON mapper choose the subtype from the payload.
       Class<?> readAs =
           event
@@ -97,7 +97,7 @@ final class EventRoutes {
 
   /**
    * Refuses a parameter class that inherits its event type from a supertype, if a sibling class has
-   * the same event type. The sibling's events would also be deserialized as the parameter class,
+   * the same event type. Without this check, the sibling's events would also be deserialized as the parameter class,
    * and passed to the listener method.
    */
   private void requireOwnType(Class<?> parameter, String declaredType, Subtypes subtypes) {
@@ -165,8 +165,7 @@ final class EventRoutes {
   }
 
   /**
-   * Finds the old name of an event type that has been reused for another event class. An event
-   * class lists its old names in {@code @AggregateEvent.formerTypes}.
+   * Returns an event type that is an old name of one of this listener method's event classes, but that another listener method uses for a different class. An event class lists its old names in {@code @AggregateEvent.formerTypes}.
    *
    * <p>Suppose that this listener method takes the class {@code OrderPlaced}, which has the old
    * name {@code OrderCreated}. If the other listener method deserializes {@code OrderCreated}

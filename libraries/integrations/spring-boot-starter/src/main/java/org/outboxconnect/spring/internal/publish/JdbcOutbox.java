@@ -89,11 +89,7 @@ final class JdbcOutbox implements Outbox, RecordStore {
       separate.run(
           dataSource,
           connection -> {
-            // Do not lock the aggregate, even if outbox.lock-aggregates is set. The event comes
-            // from a Kafka send that has not joined a transaction. This separate transaction writes
-            // only the event, so it has no change whose commit order matters. Taking the lock could
-            // also deadlock, because the transaction that holds the lock may be waiting for that
-            // send to complete.
+            // The event comes from a Kafka send that has not joined the application's transaction, so it is written in a separate transaction. Do not lock the aggregate here, even if outbox.lock-aggregates is set. The separate transaction changes no application data, so it has no change whose commit order the lock would protect. Taking the lock could also deadlock, because a transaction that holds the lock may be waiting for the Kafka send to complete.
             writer.withoutLocks((type, id) -> true).append(connection, event);
             if (relay != null) {
               afterCommit.add(relay.afterCommitOn(connection));
@@ -129,12 +125,7 @@ final class JdbcOutbox implements Outbox, RecordStore {
     onConnection(
         dataSource,
         connection -> {
-          // Refuse a transaction that Spring regards as read-only. The writer checks only
-          // Connection.isReadOnly(), which is not enough with a LazyConnectionDataSourceProxy. That
-          // proxy can have a separate DataSource for read-only transactions, and does not set the
-          // read-only flag on the connections of that DataSource. Once the first statement has made
-          // the proxy fetch such a connection, the writer cannot tell that the transaction is
-          // read-only.
+          // Refuse a transaction that Spring regards as read-only. OutboxWriter has its own check, but relies on Connection.isReadOnly(), which can be wrong with a LazyConnectionDataSourceProxy. That proxy fetches the real connection at the first statement, and can take it from a separate DataSource for read-only transactions. The proxy does not call setReadOnly() on a connection from that DataSource, so isReadOnly() can return false after the first statement.
           if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()
               && (SqlMigrator.supports(connection) || !connection.isReadOnly())) {
             throw new IllegalTransactionStateException(
