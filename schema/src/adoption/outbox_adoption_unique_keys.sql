@@ -1,14 +1,15 @@
--- Returns the unique indexes and exclusion constraints of an adopted table and of its partitions. The checks of
--- outbox_adopt use them to judge whether the table's IDs are unique, whether a writer could upsert, and whether rows can
--- safely be marked. The marker is the column in which the adopted table records that a row is published. To "mark" a row is
--- to set that column.
+-- Returns the unique indexes and exclusion constraints of an adopted table and of its partitions.
+--
+-- The "marker" is the column in which the adopted table records that a row is published. To "mark" a row is to set that
+-- column. The checks of outbox_adopt use this function's result to judge whether the table's IDs are unique, whether a
+-- writer could upsert, and whether rows can safely be marked.
 --
 -- Each result row describes one index:
 -- - keys: the names of the index's key columns.
--- - is_partial: the index does not prove that these columns are unique in the whole table. It has a predicate or an
---   expression, is invalid, or covers only one partition.
--- - uses_marker: the index's predicate or one of its expressions mentions the marker.
--- - needs_unmarked: the predicate admits only unmarked rows, so marking a row removes the row from the index.
+-- - is_partial: true if the index does not prove that these columns are unique in the whole table. That is the case if the
+--   index has a predicate or an expression, is invalid, or covers only one partition.
+-- - uses_marker: true if the index's predicate or one of its expressions mentions the marker.
+-- - needs_unmarked: true if only unmarked rows satisfy the predicate, so that marking a row removes the row from the index.
 CREATE FUNCTION outbox_adoption_unique_keys(adoption outbox_adoptions)
 RETURNS TABLE (index regclass, keys text[], is_partial boolean, uses_marker boolean, needs_unmarked boolean)
 LANGUAGE sql STABLE

@@ -1,7 +1,9 @@
 -- Records that rows of an adopted table have been forwarded to the outbox, by listing their IDs in outbox_adoption_rows.
--- outbox_adopt uses this function if the adoption does not mark forwarded rows in the table itself. Each entry also gets a
--- fingerprint, which consists of hashes of the row's content. If the application later reuses the ID for another event, the
--- fingerprint tells the two events apart.
+-- Some adoptions record this in the adopted table itself, by setting a column that marks the row as published. outbox_adopt
+-- uses this function for the adoptions that do not.
+--
+-- Each entry of the list also gets a fingerprint, which consists of hashes of the row's content. If the application later
+-- reuses the ID for another event, the fingerprint tells the two events apart.
 --
 -- "condition" is an SQL condition that selects the rows. It refers to the table by the alias "new", and can read the
 -- argument "ids" as the parameter $1.

@@ -1,6 +1,7 @@
 -- Returns the reason why the marker of an adopted table (see outbox_adopt) cannot safely be set, or NULL if there is no
 -- such reason. The marker is the column in which the table records that a row is published. To "mark" a row is to set this
--- column. If an adoption uses the marker, a trigger marks every inserted row.
+-- column. An adopted table has a trigger that forwards each new row to the outbox. If the adoption uses the marker, a
+-- second trigger marks every inserted row.
 --
 -- outbox_plan_adoption calls this function to decide whether to use the marker. outbox_adoption_fault and
 -- outbox_check_adoptions call it to report an obstacle that has appeared after the table was adopted.
@@ -8,10 +9,10 @@
 -- The function looks for two kinds of obstacle:
 -- - Setting the marker could fail or have side effects. That is the case if the column is generated or has a domain type,
 --   or if a constraint, unique index, policy, trigger or generated column uses the column.
--- - A row could be marked although it was not forwarded to the outbox. That is the case if the table is partitioned by the
---   marker, or by a column that is not mapped to a field of the event. Suppose that an UPDATE changes such a column, so
---   that the row belongs in another partition. PostgreSQL moves the row by inserting it into that partition. This insert
---   fires the trigger that marks the row, but the row is not forwarded.
+-- - A row could be marked although it was not forwarded. That is the case if the table is partitioned by the marker, or by
+--   a column that is not mapped to a field of the event. Suppose that an UPDATE changes such a column, so that the row
+--   belongs in another partition. PostgreSQL moves the row by inserting it into that partition, so the second trigger marks
+--   the row. The first trigger, however, treats the move as an update and not as a new row, and does not forward the row.
 CREATE FUNCTION outbox_marker_obstacle(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,10 +1,12 @@
 -- Returns the current end of the WAL. Callers such as outbox_flag_fallback store this LSN as a boundary. Everything that
 -- has already been written lies before the boundary, and later changes that a slot reads lie after it.
 --
--- If wal_level is not logical, the function returns the LSN of the last checkpoint instead, because
--- pg_current_wal_insert_lsn() then raises an error on Aurora. The checkpoint's LSN is good enough as a boundary. No logical
--- slot exists at such a wal_level, and changing wal_level takes a restart. The checkpoint therefore lies after all WAL that
--- an earlier logical slot has read, and before all WAL that a future logical slot will read.
+-- On Aurora, pg_current_wal_insert_lsn() raises an error if wal_level is not logical. At such a wal_level, this function
+-- therefore returns the LSN of the last checkpoint instead.
+--
+-- That LSN is good enough as a boundary. No logical slot exists at such a wal_level. Changing wal_level takes a restart,
+-- and a restart writes a checkpoint. The last checkpoint therefore lies after all WAL that an earlier logical slot has
+-- read, and before all WAL that a future logical slot will read.
 CREATE FUNCTION outbox_wal_end() RETURNS pg_lsn
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

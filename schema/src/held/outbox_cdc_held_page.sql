@@ -1,16 +1,18 @@
 -- Returns the next page of a slot's events in outbox_held, so that the CDC relay can send them. The column "place" is an
--- event's sequence number. The page begins with the first event whose place is greater than the argument "after". The page
--- has at most max_rows events, and ends earlier once the returned content has reached max_bytes. is_last is true for the
--- slot's last event.
+-- event's sequence number. The page begins with the first event whose place is greater than the argument "after". is_last
+-- is true for the slot's last event.
 --
--- The content of an event is its outbox row, in the arrays column_names, column_types and column_texts. These arrays are
--- NULL for an event that the relay must not send yet. There are two such cases:
+-- The "content" of an event is its outbox row, which is returned in the arrays column_names, column_types and column_texts.
+-- The page has at most max_rows events, and ends earlier once the returned content has reached max_bytes.
+--
+-- The three arrays are NULL for an event that the relay must not send yet. There are two such cases:
 -- - The event is parked.
--- - An earlier event of the same aggregate is still in outbox_held, before this page. That earlier event must be sent
+-- - outbox_held still has an event of the same aggregate whose place lies before this page. That earlier event must be sent
 --   first.
 --
--- The subquery "oldest" finds the first event of an aggregate. Its conditions and its ORDER BY force the planner to use the
--- index outbox_held_aggregate. The header of the function outbox_cdc_held_among explains this technique.
+-- The subquery "oldest" finds the first event of an aggregate. Its unusual conditions and its ORDER BY force the planner to
+-- use the index outbox_held_aggregate. With plain equalities, the planner could scan the primary key instead. The header of
+-- outbox_cdc_held_among has the details.
 CREATE FUNCTION outbox_cdc_held_page(slot text, after bigint, max_rows integer, max_bytes bigint)
 RETURNS TABLE (place bigint, is_last boolean, aggregate_hash bigint, topic text, state text, schema_name name, table_name name,
                column_names text[], column_types text[], column_texts text[])

@@ -2,20 +2,23 @@
 -- depend on them. It is called by outbox_create, by outboxctl doctor, and at the end of admin/1_roles.sql, the script that
 -- creates the roles and assigns the owner.
 --
--- The function also completes the work of an admin/1_roles.sql from an earlier release. Such a script changes the owner
--- only of the tables that existed in its release.
+-- The function also repairs or rejects what an outdated admin/1_roles.sql has done. An "installation" is a schema in which
+-- the outbox migrations ran. It belongs either to the shared role outbox_owner, or to a role of its own, such as
+-- outbox_owner_shop. An outdated script gives all functions to the shared role, but only the tables that existed in the
+-- script's release.
 --
--- 1. The function calls outbox_align_owners, which gives the remaining tables to the same owner. This step is skipped if
---    the transaction has written nothing, because the caller then cannot have changed an owner, and only wants the report.
--- 2. An installation belongs either to the shared role outbox_owner, or to a role of its own, such as outbox_owner_shop. An
---    earlier script may have tried to give an installation of the second kind to the shared role. outbox_align_owners then
---    returns the installation's own role ("displaced"), and this function raises an error.
--- 3. The function finds the backup roles. The candidates come from outbox_dump_roles, which lists the roles that have been
---    granted the privileges to dump the installation. A candidate is a backup role if it owns the database, or if it can
---    read all tables apart from those of the system and of extensions. A backup has to read everything, so the SELECT
---    privileges of a backup role are not reported. Its other privileges are reported.
--- 4. The function raises one warning for each grantee that has privileges to report, except for the roles that
---    admin/1_roles.sql creates. The warning's hint has the REVOKE commands.
+-- The function takes these steps:
+--
+-- 1. It calls outbox_align_owners, which gives the remaining tables to the owner of the functions. This step is skipped if
+--    the transaction has written nothing. The caller then cannot have changed an owner, and only wants the warnings.
+-- 2. It raises an error if an outdated script has tried to give the shared role an installation that has its own role. In
+--    that case, outbox_align_owners has returned the installation's own role, which is kept in the variable "displaced".
+-- 3. It finds the roles that back the database up. The candidates come from outbox_dump_roles, which lists the roles that
+--    have been granted the privileges to dump the installation. A candidate is a backup role if it owns the database, or if
+--    it can read all tables apart from those of the system and of extensions. A backup has to read everything, so the
+--    SELECT privileges of a backup role are not reported. Its other privileges are reported.
+-- 4. It raises one warning for each grantee that has privileges to report, except for the roles that admin/1_roles.sql
+--    creates. The warning's hint has the REVOKE commands.
 CREATE FUNCTION outbox_report_grants(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

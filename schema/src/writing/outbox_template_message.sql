@@ -9,18 +9,22 @@
 -- 1. They check each event against the rules of the outbox table, which are its constraints. The constraints are read from
 --    the catalog when the write function is generated. The checks run in the order that PostgreSQL uses for a row: first
 --    the columns that must not be null, then the check constraints in the order of their names. The row form passes an
---    invalid event to the array form, which raises the error that names the violated rule. In the array form, OFFSET 0
---    keeps PostgreSQL from flattening the subquery. A flattened query would parse each payload once for each rule.
--- 2. They emit the message. The row form assigns the result to an unused variable instead of using PERFORM. The assignment
---    is cheaper, because PERFORM starts the executor.
--- 3. They keep the message in order with a row that the transaction inserts next. A message has the LSN at which its WAL
---    record ends, whereas a row has the LSN at which its record starts. A row that directly follows a message would
---    therefore have the same LSN. If a savepoint lies between the two, PostgreSQL may decode them in either order. To
---    prevent that, the statements call setval on the sequence outbox_separator. The call's only purpose is to write a WAL
---    record that no slot decodes, which gives the row a higher LSN than the message.
+--    invalid event to the array form, which raises the error that names the violated rule.
+-- 2. They emit the message.
+-- 3. They write a WAL record that separates the message from any row that the transaction inserts next. A message has the
+--    LSN at which its WAL record ends, whereas a row has the LSN at which its record starts. A row that directly followed a
+--    message would therefore have the same LSN as the message. If the transaction also set a savepoint between the two,
+--    PostgreSQL could decode them in either order. The separating record gives the row a higher LSN than the message. To
+--    write that record, which no slot decodes, the statements call setval on the sequence outbox_separator.
 -- 4. They store a safety copy of each event, if copies are needed. Before these statements run, the write function checks
 --    the outbox's slots, and stores in a custom PostgreSQL setting whether copies are needed. The variable copy_setting
 --    holds the name of that setting.
+--
+-- Two details make the statements cheaper:
+-- - The row form assigns the result of emitting the message to an unused variable. It avoids PERFORM, which would start the
+--   executor.
+-- - In the array form, OFFSET 0 keeps PostgreSQL from flattening the subquery. A flattened query would parse each payload
+--   once for each rule.
 CREATE FUNCTION outbox_template_message(outbox regclass, parts jsonb, is_row_form boolean) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

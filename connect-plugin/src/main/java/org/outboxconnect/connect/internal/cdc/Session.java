@@ -67,9 +67,7 @@ final class Session implements AutoCloseable {
   private volatile boolean mayConfirm;
 
   /**
-   * Whether the last periodic check of the database was skipped because it could not get a lock.
-   * While this is true, no position is confirmed to the slot, because the check might have found a
-   * reason to keep the slot's WAL.
+   * Whether the last periodic check of the database was skipped because it could not get a lock. Had the check run, it might have found a reason to keep the slot's WAL. Confirming a position releases WAL, so no position is confirmed to the slot while this field is true.
    */
   private volatile boolean isCheckSkipped;
 
@@ -98,10 +96,7 @@ final class Session implements AutoCloseable {
     Findings checked = store.register();
     findings = checked;
     store.probes().beginRound();
-    // Make sure that nobody is reading the slot; this call throws if the slot is in use. The check
-    // has to come before takeSpilled, below, which makes this session the only reader of the
-    // spilled changes. If another task were still streaming the slot, takeSpilled would end that
-    // task's session.
+    // Throw if the slot is in use. This check has to come before the call of takeSpilled below. That call makes this session the only reader of the spilled changes, and so would end the session of any other task that is still streaming the slot.
     store.slot().idlePosition();
     // If the slot has lost events, for example because it was recreated, restore those events from
     // their safety copies. This is done before streaming, because the lost events precede all
@@ -148,6 +143,33 @@ final class Session implements AutoCloseable {
         PgOutput.lsnText(startLsn));
   }
 
+  /**
+   * Returns the stored offset, unless resuming at that offset could lose or reorder the events in
+   * {@code outbox_held}. If the offset is ignored, the result is {@link Position#NONE}.
+   *
+   * <p>If events have been added to the table since the offset was created, the table may have the
+   * wrong order. Suppose that events A and B of one aggregate are held, and that the offset lies
+   * after B:
+   *
+   * <ol>
+   *   <li>An earlier session resumes at a position before A.
+   *   <li>The slot redelivers A. A held event that is redelivered moves to the end of the table, so
+   *       A moves behind B.
+   *   <li>That session ends before the slot has redelivered B.
+   * </ol>
+   *
+   * <p>Resuming at the offset would skip B, and leave A behind B. This method therefore ignores the
+   * offset. The slot then redelivers both events, which restores their order.
+   *
+   * <p>With exactly-once delivery, a session normally resumes at the stored offset and not before
+   * it. Step 1 then cannot happen, so the offset is kept. The exception is a <i>stale</i> offset.
+   * An offset is stale if a session has begun with it while spilled changes were waiting. A stale
+   * offset does not prove that the spilled changes were sent, so that session may have resumed
+   * before the offset. After events have been added to the table, a stale offset is therefore
+   * ignored even with exactly-once delivery.
+   *
+   * @param isBesideSpill whether the offset is stale
+   */
   private Position unlessHeldEventsDiffer(
       Position offset, Slot slot, Findings checked, boolean isBesideSpill) throws SQLException {
     if (offset.isEmpty() || !offset.isFrom(config)) {
@@ -155,16 +177,6 @@ final class Session implements AutoCloseable {
     }
     return switch (HeldSince.of(offset, store, checked, id)) {
       case NOTHING -> offset;
-      // Events have been added to outbox_held since this offset was created, so the held events may
-      // be in the wrong order. When the slot redelivers an event that is already held, that event
-      // moves to the end of outbox_held. Suppose that events A and B of one aggregate are held, and
-      // that an earlier session resumed at a position before A. That session read A, moved A behind
-      // B, and ended before it read B. Resuming at the stored offset could skip B, and leave A
-      // behind B. So ignore the offset. The slot then redelivers both events, which restores their
-      // order. With exactly-once delivery, every session has resumed at the stored offset and not
-      // before it, so the order is intact and the offset is kept. The exception is isBesideSpill,
-      // which means that a session began with this same offset while spilled changes were waiting.
-      // Such an offset does not prove that the spilled changes were sent, so it is ignored too.
       case APPENDED -> config.requiresExactlyOnce() && !isBesideSpill ? offset : Position.NONE;
       case UNDONE ->
           slot.rejectOffset(
@@ -201,10 +213,9 @@ final class Session implements AutoCloseable {
   }
 
   /**
-   * Notes that the last poll's records have been queued for sending. The receipt later shows
-   * whether Kafka has acknowledged those records. The session waits for that acknowledgment before
-   * it deletes their fallback rows, held events and spilled changes from the database, and before
-   * it counts a heartbeat as delivered.
+   * Notes that the last poll's records have been queued for sending. The receipt later shows whether Kafka has acknowledged those records.
+ *
+ * <p>A record can come from a table, as a fallback row, a held event or a spilled change. The session deletes it from that table only after Kafka has acknowledged it. Likewise, a heartbeat counts as delivered only after its acknowledgment.
    */
   void sent(List<SourceRecord> records, Receipt receipt) {
     for (SourceRecord record : records) {
@@ -224,10 +235,9 @@ final class Session implements AutoCloseable {
   /**
    * Runs one round of periodic work, in three steps: it checks the database, writes a heartbeat,
    * and restores or deletes safety copies. If a step cannot get a lock, the round ends early,
-   * because each step relies on those before it. If the rounds keep ending early, no heartbeats are
-   * written. The writers learn from heartbeats how far Kafka has acknowledged the events. Without
-   * heartbeats, they assume that the relay has fallen behind, and start to store safety copies. No
-   * copy is deleted until a round gets to its last step again.
+   * because each step relies on those before it.
+ *
+ * <p>The writers learn from heartbeats how far Kafka has acknowledged the events. If the rounds keep ending before they write a heartbeat, the writers assume that the relay has fallen behind, and start to store safety copies. Those copies accumulate until a round reaches its third step again.
    */
   private void heartbeat(long acknowledgedMicros) throws SQLException, InterruptedException {
     isCheckSkipped = !store.runUnlessLocked(this::check);
@@ -297,7 +307,7 @@ final class Session implements AutoCloseable {
 
   /**
    * Confirms to the slot the offset that Connect has stored, but only if this session has created
-   * that offset. An earlier session's offset may belong to another server.
+   * that offset. An earlier session may have been connected to another server, so its offset may not be a position in this server's WAL.
    */
   private synchronized void confirm() throws SQLException, InterruptedException {
     Position stored = mayConfirm ? services.storedOffset().get() : Position.NONE;

@@ -11,23 +11,18 @@ import org.outboxconnect.connect.internal.delivery.policy.Observation.Passed;
 import org.outboxconnect.connect.internal.delivery.policy.Suspects;
 
 /**
- * Tracks which records have got through this task's SMTs and converters. An event or a heartbeat
- * that Kafka has acknowledged is evidence that the SMTs and converters work. This class also tracks
- * the events that Connect has skipped because an SMT or a converter threw an exception.
- * Thread-safe.
+ * Collects evidence of whether this task's SMTs and converters work. An event or a heartbeat that Kafka has acknowledged must have got through them, so this class notes the acknowledgments. It also tracks the <i>skipped</i> events, which Connect has not sent because an SMT or a converter threw an exception. Thread-safe.
  */
 final class Deliveries {
 
   private static final int MAX_TOPICS = 10_000;
 
   /**
-   * The events of one topic that Connect has skipped in succession since an event was last
-   * delivered to that topic. This record holds their IDs, and the diagnosis of why the last of them
-   * failed.
+   * The consecutive skipped events of one topic. This record holds the IDs of the events that Connect has skipped since the last delivery to that topic, and the diagnosis of why the last of them failed.
    */
   private record Skips(Set<String> inARow, Diagnosis last) {}
 
-  /** The highest partition of each topic that has acknowledged an event. */
+  /** Maps each topic to the highest partition number to which an event has been delivered. */
   private final Map<String, Integer> highestPartitions = new ConcurrentHashMap<>();
 
   private final Map<String, Skips> skipped = new ConcurrentHashMap<>();
@@ -68,8 +63,7 @@ final class Deliveries {
   }
 
   /**
-   * Returns how many partitions the topic must have had, judging by the highest partition that has
-   * acknowledged an event.
+   * Returns the minimum number of partitions that the topic must have had, judging by the highest partition number to which an event has been delivered.
    */
   int provenPartitions(String topic) {
     return highestPartitions.getOrDefault(topic, -1) + 1;

@@ -23,11 +23,9 @@ import org.outboxconnect.smt.internal.wal.MessageRow;
  * <ul>
  *   <li>The first says whether the event is binary or a tombstone (see {@link PayloadMarker}).
  *   <li>The second contains the event's CloudEvents attribute {@code source}.
- *   <li>The third says when the record's timestamp expires. It applies only to a record whose
- *       timestamp is the time at which the application sent it to the outbox. If that record is
- *       delivered after the expiry, it gets the current time instead, so that Kafka's retention
- *       does not delete it at once (see {@link SendTimes}).
- * </ul>
+ *   <li>The third contains the time at which the record's timestamp expires. </ul>
+ *
+ * <p>The third note is only for a record that the application has sent through {@code OutboxProducer} without a timestamp. Such a record normally gets the time of that send as its timestamp. Kafka's retention counts from the timestamp, so Kafka could delete the record at once if it is delivered late. A record that is delivered after the expiry therefore gets the current time instead (see {@link SendTimes}).
  */
 public final class PayloadFormats {
 
@@ -52,9 +50,9 @@ public final class PayloadFormats {
   }
 
   /**
-   * Adds the notes to the record's headers. It throws for a binary event or a tombstone unless the
-   * connector has {@code OutboxConverter}, because another converter would publish the stored text
-   * instead of the real value.
+   * Adds the notes to the record's headers.
+ *
+ * <p>A binary payload or a tombstone is stored as text, which only {@code OutboxConverter} decodes. Any other converter would publish that text instead of the real value. For such an event, this method therefore throws unless the connector has {@code OutboxConverter}.
    */
   public void note(SourceRecord record) {
     String headers = headersOf(record);
@@ -100,9 +98,7 @@ public final class PayloadFormats {
   }
 
   /**
-   * Searches a logical decoding message's bytes for the format marker, the header that identifies a
-   * binary payload or a tombstone. That is much cheaper than parsing the message here, and the SMT
-   * {@code OutboxMessage} has to parse it later anyway.
+   * Whether a logical decoding message's bytes contain the name of the format marker. The marker is the header that identifies a binary payload or a tombstone. Searching the bytes is much cheaper than parsing the message, and the SMT {@code OutboxMessage} has to parse the message later anyway.
    */
   private static boolean mayHaveMarker(LogicalMessage message) {
     return new String(message.content(), StandardCharsets.ISO_8859_1)

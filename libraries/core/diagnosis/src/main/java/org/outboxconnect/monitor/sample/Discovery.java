@@ -13,7 +13,7 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
  * @param elsewhere another database on the same server that seems to have an outbox, because the
  *     name of one of its slots contains "outbox". The value is null if there is no such database,
  *     or if this database has an outbox or an inbox
- * @param standaloneTables the tables that can belong to a one-table setup
+ * @param standaloneTables the tables that have the columns of the one-table setup
  */
 public record Discovery(
     boolean installed,

@@ -80,9 +80,9 @@ final class Ddl {
   }
 
   /**
-   * Runs one statement, and counts it as done if what it creates already exists. Most other
-   * failures are retried, because another migration may be running the same DDL. The statement can
-   * then fail with an error that does not show whether the object was created.
+   * Runs one statement. If the statement fails because the object that it creates already exists, the statement counts as done.
+ *
+ * <p>If another migration runs the same DDL at the same time, the statement can also fail with an error that does not show whether the object was created. This method therefore retries the statement after most other errors.
    */
   @SuppressWarnings({"try", "UnusedVariable"})
   private static void apply(Sql sql, String statement, boolean hasWriters) throws SQLException {

@@ -16,10 +16,9 @@ import org.outboxconnect.relay.store.StoreSession;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 
 /**
- * An event as a document store holds it. To <i>replay</i> an event means to publish it again at an
- * operator's request.
+ * An event as a document store holds it.
  *
- * @param key the key by which its collection finds it
+ * @param key the key under which the event is stored in its collection
  * @param bucket the event's bucket while the event waits for the relay, and {@link #NOT_PENDING} at
  *     any other time
  * @param isHeld whether a relay has marked the event as held, so that normal polls skip it. A held
@@ -45,10 +44,7 @@ public record Item(
   private static final long UNKNOWN_SIZE = 100_000;
 
   /**
-   * The upper limit for the size that the writer has stored in the event's field {@code size}. A
-   * higher stored value is reduced to this limit, because the stored value may be wrong. The relay
-   * parks events that are too large, and must not park an event merely because its writer has
-   * overstated the size.
+   * The upper limit for the value that is read from an event's field {@code size}. The writer fills in that field, and may overstate the size. The relay parks events that are too large, but must not park an event merely because of a wrong field. A higher value is therefore reduced to this limit.
    */
   private static final long MAX_CLAIMED_SIZE = 1024 * 1024;
 
@@ -189,7 +185,7 @@ public record Item(
 
   /**
    * Returns the bucket that is computed from the event's aggregate ID, regardless of the stored
-   * bucket. A replay puts the event into this bucket.
+   * bucket. When an operator has the event published again (a <i>replay</i>), the event is put into the computed bucket.
    */
   public int homeBucket() {
     return StoredForm.bucketOf(String.valueOf(event.aggregateId()));

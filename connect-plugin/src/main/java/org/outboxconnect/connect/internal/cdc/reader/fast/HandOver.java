@@ -37,8 +37,7 @@ final class HandOver implements QueueProvider<DataChangeEvent> {
 
   /**
    * @param maxSize the size at which a batch is full. The size is the number of characters in
-   *     strings plus the number of bytes in binary values. A batch exceeds it by at most one
-   *     record.
+   *     strings plus the number of bytes in binary values. A batch exceeds this limit by at most one record.
    */
   HandOver(int maxRecords, long maxSize) {
     this.maxRecords = maxRecords;
@@ -60,7 +59,7 @@ final class HandOver implements QueueProvider<DataChangeEvent> {
   }
 
   /**
-   * Estimates the size of a value. Unlike Debezium's estimate, this does not encode the strings.
+   * Estimates the size of a value. This method counts the characters of a string, whereas Debezium's estimate first encodes the string as bytes.
    */
   private static long sizeOf(@Nullable Object value) {
     if (value instanceof String text) {
@@ -131,9 +130,7 @@ final class HandOver implements QueueProvider<DataChangeEvent> {
   }
 
   /**
-   * Removes the first record. The task normally uses {@link #take} instead. Only Debezium's own
-   * poll calls this method, and only between a failure of the streaming thread and the moment at
-   * which Debezium reports that failure.
+   * Removes and returns the first record. The task normally uses {@link #take} instead. Only Debezium's own polling code calls this method, and only when the streaming thread has failed but Debezium has not yet reported the failure.
    */
   @Override
   public synchronized @Nullable DataChangeEvent poll() {
