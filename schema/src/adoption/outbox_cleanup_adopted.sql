@@ -1,16 +1,17 @@
--- Deletes up to "batch" forwarded rows of an adopted table that are older than the cutoff, and returns their number. An
--- adopted table is an application's own table whose inserts a trigger forwards to an outbox (see outbox_adopt).
--- outbox_cleanup calls this function for such a table. The function raises an error if a fault keeps inserts from being
--- forwarded, because the rows may then be unpublished.
+-- Deletes old rows from an adopted table, and returns their number. An adopted table is an application's own table whose
+-- inserts a trigger forwards to an outbox (see outbox_adopt). outbox_cleanup calls this function for such a table. The
+-- function deletes up to "batch" rows that have been forwarded and are older than "cutoff". It raises an error if a fault
+-- keeps inserts from being forwarded, because the table's rows may then be unpublished.
 --
--- An adoption can have a condition that selects the rows to send (the argument "waiting" of outbox_adopt). An insert that
--- does not meet the condition is "skipped". An adoption with tracking = 'list' has an entry in outbox_adoption_rows for
--- each forwarded row, and an entry with a NULL fingerprint for each skipped insert. A row trigger on the adopted table
--- deletes an entry when its row is deleted. This function deletes two further kinds of entries:
+-- If the adoption has tracking = 'list', the function also cleans up the table outbox_adoption_rows. That table has an
+-- entry for each forwarded row. It also has an entry, with NULL in the column "fingerprint", for each skipped row. A row is
+-- skipped if it does not meet the adoption's condition for the rows to send (the argument "waiting" of outbox_adopt). When
+-- a row is deleted from the adopted table, a row trigger deletes the row's entry. This function deletes two further kinds
+-- of entries:
 --
--- 1. The entries of skipped inserts. outbox_adoption_fault reports that the condition may be wrong if the newest entries
---    all belong to skipped inserts. A cleanup deletes forwarded rows together with their entries, so it could leave only
---    the entries of skipped inserts. If those entries stayed, they would cause a false report.
+-- 1. The entries of skipped rows. When the function deletes forwarded rows, their entries disappear too, so only entries of
+--    skipped rows might remain. outbox_adoption_fault looks at the newest entries. If they all belong to skipped rows, it
+--    reports that the adoption's condition may be wrong. Deleting the entries of skipped rows prevents that false report.
 -- 2. The entries whose rows were removed by TRUNCATE or by dropping a partition. Those commands do not fire the row
 --    trigger.
 CREATE FUNCTION outbox_cleanup_adopted(source regclass, cutoff timestamptz, batch integer) RETURNS integer

@@ -1,14 +1,14 @@
--- Returns whether a slot has skipped WAL, and records the consequences if it has. A slot has skipped WAL if it is ahead of
--- outbox_slots.relay_lsn, the highest LSN that the relay has confirmed. That happens when the slot is recreated, or
--- advanced by another program. Functions that rely on the slot's position, such as outbox_cdc_confirm, call this function
--- first.
+-- Returns whether a slot has skipped WAL, and records the consequences if it has. The column outbox_slots.relay_lsn holds
+-- the highest LSN that the relay has confirmed. If the slot's position is ahead of that LSN, the slot has skipped WAL. That
+-- happens when the slot is recreated, or advanced by another program. Functions that rely on the slot's position, such as
+-- outbox_cdc_confirm, call this function first.
 --
 -- If the slot has skipped WAL, the function takes these steps:
 -- 1. It records a possible gap, unless safety copies cover the skipped events (see outbox_record_gap).
 -- 2. It clears relay_lsn, so that the same skip is not reported again.
--- 3. It deletes the rows of the slot's outboxes from outbox_marks. The housekeeping function outbox_mark_published uses
---    that table to decide which outbox rows were read from the slot, and so may be marked as published. After a skip, it
---    could otherwise mark rows that the relay has never read.
+-- 3. For each outbox that uses the slot, it deletes the outbox's entry from the table outbox_marks. The housekeeping
+--    function outbox_mark_published uses that entry to decide which events were read from the slot, and so may be marked as
+--    published. If the entry stayed after a skip, outbox_mark_published could mark events that the relay has never read.
 CREATE FUNCTION outbox_note_slot_skip(slot text) RETURNS boolean
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,10 +1,12 @@
--- Returns one parked event with its content, so that the CDC relay can retry it automatically. at_place is the event's
--- sequence number in outbox_held. The result has the same columns as that of outbox_cdc_held_page, which omits the content
--- of parked events. The result is empty if the event is not parked, or if an earlier event of its aggregate is still in
--- outbox_held.
+-- Returns one parked event with its content, so that the CDC relay can retry the event automatically. at_place is the
+-- event's value in the column outbox_held.place, which is a sequence number. The result is empty if the event is not
+-- parked, or if an earlier event of its aggregate is still in outbox_held.
 --
--- The subquery finds the first event of the aggregate. Its conditions and its ORDER BY force the planner to use the index
--- outbox_held_aggregate. The function outbox_cdc_held_among uses the same technique, and its header explains why.
+-- The result has the same columns as the result of outbox_cdc_held_page. The relay cannot use that function for the retry,
+-- because outbox_cdc_held_page omits the content of parked events.
+--
+-- The subquery finds the aggregate's first event in outbox_held. Its conditions and its ORDER BY force the planner to use
+-- the index outbox_held_aggregate. The header of outbox_cdc_held_among explains this technique.
 CREATE FUNCTION outbox_cdc_parked_event(slot text, at_place bigint)
 RETURNS TABLE (place bigint, is_last boolean, aggregate_hash bigint, topic text, state text, schema_name name, table_name name,
                column_names text[], column_types text[], column_texts text[])

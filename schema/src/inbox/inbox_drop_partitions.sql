@@ -39,9 +39,12 @@ COMMENT ON PROCEDURE inbox_drop_partitions(integer) IS
 -- Makes one attempt, in one transaction, to drop an empty partition for inbox_drop_partitions. It returns NULL if it has
 -- dropped the partition, and otherwise the reason why it kept the partition.
 --
--- Dropping needs an exclusive lock on the inbox, and all consumers queue behind a request for that lock. The function
--- therefore waits at most 100 ms for a lock. A transaction that is already older than a second may run for much longer. If
--- such a transaction uses the inbox, the function does not even request the lock.
+-- Dropping needs an exclusive lock on the inbox. While the function waits for that lock, all consumers queue behind it. The
+-- function keeps that delay short in two ways:
+--
+-- - It waits at most 100 ms for a lock.
+-- - It does not request the lock at all if a transaction that is older than a second is using the inbox. That transaction
+--   may run for much longer, so the request would probably only delay the consumers.
 CREATE FUNCTION inbox_drop_partition(candidate regclass) RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET lock_timeout = '100ms'

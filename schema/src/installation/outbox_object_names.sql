@@ -1,11 +1,13 @@
--- Returns the names of the tables, views and routines that the migrations have created. The function exists because the
--- tools of earlier releases read the array literal in its body.
+-- Returns the names of the tables, views and routines that the migrations have created. The function has to stay, because
+-- the tools of earlier releases read these names from the array literal in its body. The class PostgresAdmin also reads
+-- that literal.
 --
--- To identify our objects, use outbox_installed_objects instead. A name alone is not enough, because a user's object can
--- have the same name as one of ours. outbox_installed_objects therefore also compares argument types and columns.
+-- To identify the objects of Outbox Connect, use outbox_installed_objects instead. A name alone is not enough, because a
+-- user's object can have the same name as one of ours. outbox_installed_objects therefore also compares argument types and
+-- columns.
 --
--- Do not add the names of new objects to this file. The script privileges.sql and the function outbox_secure_objects add
--- those names in the database, by replacing this function with a version that has a longer list.
+-- Do not add the names of new objects to this file. They are added when a migration runs: the script privileges.sql and the
+-- function outbox_secure_objects replace the installed function with a version that has a longer list.
 CREATE FUNCTION outbox_object_names() RETURNS name[]
 LANGUAGE sql STABLE
 AS $function$

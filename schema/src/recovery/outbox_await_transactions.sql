@@ -1,12 +1,15 @@
--- Waits until the transactions that are open in this database have ended, including those that have not written yet. It
--- fails if that takes longer than the setting outbox.recovery_timeout. The scripts recovery/repair_slot.sql and
--- recovery/retire_slot.sql call it before they read a slot to its end, because a slot shows a transaction's changes only
--- after the commit. The argument "slot" is used only in the error message.
+-- Waits until the transactions that are open in this database have ended, including those that have not written yet. The
+-- function fails if the wait takes longer than the setting outbox.recovery_timeout. The argument "slot" is used only in the
+-- error message.
+--
+-- The scripts recovery/repair_slot.sql and recovery/retire_slot.sql call this function before they read a slot to its end.
+-- A slot shows a transaction's changes only after the commit, so the scripts would otherwise miss the changes of the open
+-- transactions.
 --
 -- The function waits in two rounds. Each round lists the open and the prepared transactions, and waits until the listed
--- ones have ended. Suppose that a listed transaction runs PREPARE TRANSACTION during the first round. The transaction then
--- leaves its session and seems to have ended, although it can still commit. The second round lists it as a prepared
--- transaction, and waits for it.
+-- ones have ended. The second round is needed if a listed transaction runs PREPARE TRANSACTION during the first round. That
+-- transaction leaves its session, so the first round takes it as ended, although it can still commit. The second round
+-- lists it as a prepared transaction, and waits for it.
 CREATE FUNCTION outbox_await_transactions(slot text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,19 +1,23 @@
 -- Turns the safety copies of one shard of an outbox into fallback rows, oldest first, and returns the number of copies that
 -- it has processed. outbox_restore_copies and outbox_restore_events call it.
 --
--- - "of_shards" is the number of shards, and "of_shard" is the shard's index. outbox_restore_events passes 0 for both. It
---   stores the events that it reads from a slot as temporary copies with these values, and restores only those copies.
+-- - "of_shards" is the number of shards, and "of_shard" is the shard's index. outbox_restore_events is a special case. It
+--   reads events from a slot, and stores them as temporary copies that have 0 as both the number of shards and the index.
+--   It then passes 0 for both arguments, so that only those temporary copies are restored.
 -- - "before" is an LSN. Only the copies with a lower LSN are restored.
--- - "max_rows" limits the call to one batch of at most that many copies. It also limits the batch to about max_rows times 2
---   KB, and thus limits the WAL that one call writes. If it is NULL, all selected copies are restored.
--- - "flag_lsn" decides when the restored rows are published. Each fallback row has a flag, which is a row in
---   outbox_fallback with an LSN. The relay publishes the fallback row before any change in the slot at or after that LSN.
---   All restored rows get flag_lsn as this LSN. If flag_lsn is NULL, each row gets the LSN at which its copy was written.
--- - "slot" is needed if a copy has the same ID as a different event. Such a copy is dropped, and the function records a
---   possible gap for this slot.
+-- - "max_rows" limits the call to one batch of at most that many copies. The total size of the batch is limited too, to
+--   about max_rows * 2 KB, which limits the WAL that one call writes. If max_rows is NULL, all selected copies are
+--   restored.
+-- - "flag_lsn" decides when the restored rows are published. Each fallback row has an entry in the table outbox_fallback.
+--   That entry is called a flag, and holds an LSN. The relay publishes the fallback row before any change that the slot has
+--   at or after the flag's LSN. The flags of all restored rows get the LSN flag_lsn. If flag_lsn is NULL, each flag gets
+--   the LSN at which the row's copy was written.
+-- - "slot" is the slot for which the function records a possible gap if it has to drop a copy. A copy is dropped if a
+--   different event has the same ID.
 --
--- When a large table of copies is restored in batches, the function keeps a bookmark, which is the LSN at which the next
--- batch starts. A batch then does not have to step over the index entries of the copies that earlier batches have deleted.
+-- When a large table of copies is restored in batches, the function stores the LSN at which the next batch starts. This LSN
+-- is called the bookmark. Without it, each batch would have to step over the index entries of the copies that earlier
+-- batches have deleted.
 CREATE FUNCTION outbox_restore_shard(
   slot text, outbox regclass, of_shards integer, of_shard integer, before pg_lsn, max_rows integer, flag_lsn pg_lsn) RETURNS bigint
 LANGUAGE plpgsql
@@ -63,10 +67,11 @@ COMMENT ON FUNCTION outbox_restore_shard(text, regclass, integer, integer, pg_ls
 
 -- Moves a batch of safety copies into the outbox as fallback rows, for outbox_restore_shard. "entry" is the outbox's row in
 -- the registry, and "copies" holds the ctid of each copy. If the outbox already has a row with a copy's event ID, no second
--- row is inserted. The result is the number of copies that were dropped because a different event has the same ID.
+-- row is inserted. If that row has different content, it is a different event, and the copy counts as dropped. The result
+-- is the number of copies that were dropped because a different event has the same ID.
 --
--- Unless the outbox has a polling relay, the function also lists each row in outbox_fallback, where the CDC relay finds it.
--- The entry gets the LSN "flag_lsn", or the LSN of the copy if flag_lsn is NULL.
+-- Unless the outbox has a polling relay, the function also adds a flag for each row to outbox_fallback, so that the CDC
+-- relay finds the row. The flag gets the LSN "flag_lsn", or the LSN of the copy if flag_lsn is NULL.
 --
 -- A safety copy is a JSON object with one member per column. The function first builds the SQL that converts a copy to a
 -- row. Two kinds of column need special handling:
@@ -77,9 +82,9 @@ COMMENT ON FUNCTION outbox_restore_shard(text, regclass, integer, integer, pg_ls
 --   therefore appends a second member to the copy, with the same key and the text form of the value. This works because
 --   PostgreSQL uses the last of two members that have the same key.
 --
--- The function then inserts the rows. It skips an event that is held or spilled, because that event is already in
--- outbox_held, and a second row would change its place in the order of delivery. The restored rows get negative values in
--- the column "position", so that they come before all rows that writers have left in the table.
+-- The function then inserts the rows. The restored rows get negative values in the column "position", so that they come
+-- before all rows that writers have left in the table. A held or spilled event is skipped, because it is already in
+-- outbox_held. Inserting it into the outbox as well would change its place in the order of delivery.
 --
 -- If the outbox rejects a row, the function raises the error again with a new message, because the details of the original
 -- error contain the event's data.
@@ -170,18 +175,18 @@ $function$;
 
 COMMENT ON FUNCTION outbox_last_restored_position(regclass) IS 'Private: part of outbox_restore_batch.';
 
--- Returns a text that tells outbox_restore_shard whether it can still use its bookmark, the LSN at which its next batch of
--- copies starts. This text is called the basis, and is stored with the bookmark. If the current basis differs from the
--- stored one, the bookmark is ignored. "scope" identifies the outbox and the shard, and "before" is the LSN below which
--- copies are restored.
+-- Returns a text from which outbox_restore_shard can tell whether its bookmark is still safe to use. The bookmark is the
+-- LSN at which the next batch of copies starts. The returned text is called the basis, and is stored with the bookmark. If
+-- the current basis differs from the stored one, the bookmark is ignored. "scope" identifies the outbox and the shard, and
+-- "before" is the LSN below which copies are restored.
 --
--- The basis keeps a late copy from being missed:
+-- Without the basis, a copy that commits late could be missed:
 -- 1. A writer's transaction stores a copy, and is still open when the first batch is restored.
 -- 2. The batches do not see the uncommitted copy, and move the bookmark past its LSN.
 -- 3. The transaction commits. Its copy lies below the bookmark, where no later batch would look.
 --
--- The basis therefore changes once all transactions that were open at the first batch have ended. The next batch then
--- ignores the bookmark, starts from the beginning, and finds the copy.
+-- To prevent this, the basis includes whether all transactions that were open at the first batch have ended. When the last
+-- of them ends, the basis changes. The next batch then ignores the bookmark, starts from the beginning, and finds the copy.
 CREATE FUNCTION outbox_restore_basis(scope text, before pg_lsn) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -4,15 +4,16 @@
 -- 1. The outbox's adopted tables, which are application tables whose new rows a trigger forwards to the outbox.
 -- 2. The state in the registry. It is a problem if a switch between relays is unfinished, if a polled outbox still has a
 --    slot, or if the slot has been retired (given up on purpose).
--- 3. The slot and the publication of each shard. This takes two calls: outbox_slot_check returns the code, and
---    outbox_shard_obstacle then returns the explanation. Slots are not transactional, so a slot can change between the two
---    calls. The second result is newer, so the code is ignored if the second call finds no problem.
+-- 3. The slot and the publication of each shard. This takes two calls. First, outbox_slot_check returns a problem's code.
+--    Then outbox_shard_obstacle checks the slot again, and returns the explanation. Slots are not transactional, so a slot
+--    can change between the two calls. If the second call finds no problem, its newer result counts, and the code from the
+--    first call is ignored.
 -- 4. Whether the CDC relay's publications include the heartbeat table.
--- 5. Whether the outbox has missed rows.
+-- 5. Whether the outbox contains missed rows, which are unpublished rows that the relay never read from the slot.
 --
--- The migrations always create the table "outbox", even in a database that uses only other outboxes. An unused outbox needs
--- no slot and no publication, so a problem of step 3 is reported only if the outbox is in use. An outbox is in use if it
--- has unpublished rows, has a CDC relay or is listed in a publication.
+-- A problem of step 3 is reported only if the outbox is in use, which means that it has unpublished rows, has a CDC relay
+-- or is listed in a publication. The reason is that the migrations always create the table "outbox", even in a database
+-- that uses only other outboxes. Such an unused outbox needs no slot and no publication.
 CREATE FUNCTION outbox_find_problem(outbox regclass, OUT code text, OUT message text)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

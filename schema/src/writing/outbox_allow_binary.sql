@@ -1,8 +1,10 @@
--- Lets the write functions of an outbox accept binary payloads and tombstones before a relay has started. A tombstone is a
--- record with a null value. The outbox's owner, "outboxctl install" and outbox_allow_topics call this function.
+-- Lets the write functions of an outbox accept binary payloads and tombstones, even if no relay has started yet. A
+-- tombstone is a record with a null value. The outbox's owner, "outboxctl install" and outbox_allow_topics call this
+-- function.
 --
--- A connector can publish such events only if its value converter is OutboxConverter. By default, the write functions
--- therefore refuse these events until a relay has registered that can publish them.
+-- A connector can publish such events only if its value converter is OutboxConverter. When a relay registers, it reports
+-- whether it can publish them. Without a call of this function, the write functions refuse such events until a relay has
+-- reported that it can.
 --
 -- The result says whether the write functions accept such events after the call. It is false if a registered relay has
 -- reported that it cannot publish them.

@@ -47,7 +47,7 @@ public final class OutboxHousekeeping {
         dataSource, TableName.parse(requireNonNull(name, "name")), retention);
   }
 
-  /** Returns a copy that keeps published events for the given time. */
+  /** Returns a copy of this object that keeps published events for the given time. */
   public OutboxHousekeeping retention(Duration time) {
     if (time.isNegative()) {
       throw new IllegalArgumentException(
@@ -57,9 +57,7 @@ public final class OutboxHousekeeping {
   }
 
   /**
-   * Sets {@code published_at} of the retained rows that a CDC relay has delivered. Marking a row
-   * takes two calls of this method. One call notes which rows exist, and a later call marks them
-   * once the relay has delivered them. So call this method about once a minute.
+   * Marks the {@code RETAINED} rows that a CDC relay has delivered as published, by setting their column {@code published_at}. Call this method regularly, about once a minute, because marking a row takes two calls. One call notes which rows exist. A later call marks those rows, once the relay has delivered them.
    *
    * @return the number of rows marked
    */

@@ -26,7 +26,7 @@ import org.outboxconnect.monitor.verdict.Verdict;
 public final class SlotConnectors {
 
   /**
-   * How long a poll waits for Kafka Connect. If the response takes longer, the next poll uses it.
+   * How long {@link #read()} waits for Kafka Connect. A response that arrives later is used by the next call.
    */
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
@@ -47,12 +47,9 @@ public final class SlotConnectors {
   }
 
   /**
-   * Passes the sample to each {@link ClusterWatch}, and then polls the connectors like {@link
-   * #read()}. The sample is the data that was just read from the database server.
-   *
-   * <p>A {@code ClusterWatch} polls one Connect cluster. It needs the sample if a connector's
-   * settings do not show which database the connector reads. It can then identify the connector by
-   * comparing the connector's offset with the slots in the sample.
+   * Polls the connectors like {@link #read()}, but first passes {@code sample} to each {@link ClusterWatch}. The sample is the data that was just read from the database server.
+ *
+ * <p>A {@code ClusterWatch} polls one Connect cluster. It needs the sample if a connector's settings do not show which database the connector reads. The watch then compares the connector's offset with the slots in the sample, to find out whether the connector reads this server.
    */
   public Map<String, ConnectSample> read(ServerSample sample) {
     clusters.forEach(cluster -> cluster.compareWith(server, sample));
@@ -63,10 +60,7 @@ public final class SlotConnectors {
    * Polls the connectors, and waits at most three seconds. If Kafka Connect has not answered by
    * then, this method returns the states from an earlier poll.
    *
-   * <p>Such an earlier state is returned without the connector's offset. The monitor warns of
-   * skipped events if a slot is ahead of its connector's offset. The slot may have advanced since
-   * the earlier state was requested, so a comparison with that state's offset could cause a false
-   * warning.
+   * <p>A state from an earlier poll is returned without the connector's offset, because that offset could cause a false warning. The monitor warns of skipped events if a slot is ahead of its connector's offset. The connector may have advanced both its offset and the slot after the earlier poll. The slot is then ahead of the old offset, although nothing was skipped.
    *
    * @return the polled state of each connector, by slot name. A state that is more than three poll
    *     intervals old is left out.
@@ -112,8 +106,7 @@ public final class SlotConnectors {
    * Restarts the connectors' failed tasks if restarts are enabled, the backoff has passed, and a
    * restart cannot skip events.
    *
-   * @param slots the monitor's assessment of each slot in the newest poll, which shows whether a
-   *     restart could skip events
+   * @param slots the monitor's newest assessment of each slot. A restart could skip events if the connector's slot is unknown, missing or lost, or does not match the connector's offset
    */
   public void judged(List<SlotAssessment> slots) {
     for (ClusterWatch cluster : clusters) {

@@ -62,8 +62,7 @@ public interface StoreAdmin extends AutoCloseable {
 
   /**
    * Returns the findings that are too expensive to compute on every periodic check, for example
-   * because they need a scan of all stored events. {@code outboxctl doctor} asks for these
-   * findings, and {@code outboxctl status} does so after one of its queries has failed.
+   * because they need a scan of all stored events. {@code outboxctl doctor} calls this method. {@code outboxctl status} calls it only after a query has failed, because the findings may show the cause of the failure.
    */
   default List<Finding> inspect() {
     return List.of();

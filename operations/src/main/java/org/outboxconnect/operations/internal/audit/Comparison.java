@@ -43,10 +43,9 @@ final class Comparison implements Consumer<Row> {
   private final Map<String, Integer> topicsByType = new HashMap<>();
 
   /**
-   * The topics in which a record may be in a different partition than Kafka's default partitioner
-   * would choose for its key. If a record is missing, the audit checks whether Kafka may have
-   * deleted it from its partition. For these topics, the key does not show which partition that
-   * was, so the audit checks all partitions.
+   * The topics in which a record's partition cannot be derived from its key.
+ *
+ * <p>If the audit finds no record for a row, it checks whether Kafka may already have deleted that record. Normally, it checks only the partition that Kafka's default partitioner chooses for the key. In these topics, the record may have been in any partition, so the audit checks all partitions.
    */
   private final Set<String> repartitioned = new HashSet<>();
 
@@ -98,9 +97,7 @@ final class Comparison implements Consumer<Row> {
   }
 
   /**
-   * Compares a Kafka record with the outbox row of the same event. A record without a row is not
-   * reported, because its event was written in the mode {@code TRANSIENT}, which keeps no row, or
-   * because housekeeping has deleted the row.
+   * Compares a Kafka record with the outbox row of the same event. A record without a row is normal, and is not reported. For example, the write mode {@code TRANSIENT} keeps no row, and housekeeping deletes old rows.
    */
   void compare(ConsumerRecord<byte[], byte[]> record) {
     int topic = topicsByName.getOrDefault(record.topic(), NONE);
@@ -241,9 +238,7 @@ final class Comparison implements Consumer<Row> {
   }
 
   /**
-   * Whether the audit needs the replication slot's position to classify any row for which it has
-   * found no record. If the relay has confirmed a slot position beyond such a row, the event should
-   * be in Kafka. If the relay has not, the event is still in flight.
+   * Whether the audit has to look at the replication slot before it can classify the rows for which it has found no record. Suppose that such a row is not marked as published. If the relay has confirmed an LSN after the row's commit, the event should be in Kafka. Otherwise, the event is still in flight.
    */
   boolean dependsOnSlot() {
     return absentRows().anyMatch(row -> judge(row, false) != judge(row, true));

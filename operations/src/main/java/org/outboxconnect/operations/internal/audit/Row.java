@@ -80,8 +80,7 @@ final class Row implements OutboxRow {
   }
 
   /**
-   * Returns the text of a column from which the Kafka record's headers are built. For any other
-   * column, it returns null.
+   * Returns the column's text if the column is needed to build the Kafka record's headers. Returns null for any other column.
    */
   @Override
   public @Nullable String nullableText(Column column) {

@@ -97,22 +97,24 @@ final class OutboxSetup {
     tables.forEach(table -> statements.addAll(Sql.files(table, ROLES)));
     if (existing.isEmpty() && !sharesRoles) {
       // The installation gets new roles with a suffix, such as outbox_writer_shop. The server-wide
-      // roles without a suffix, such as outbox_writer, are called the shared roles. Grant the new
-      // roles to the shared roles, so that members of the shared roles can use this installation.
-      // (If the shared roles already serve another installation, only outbox_monitor gets a grant.)
+      // roles without a suffix, such as outbox_writer, are called the shared roles. Grant each new
+      // role to the corresponding shared role, so that members of the shared roles can use this
+      // installation. If the shared roles already serve another installation, only outbox_monitor
+      // gets such a grant.
+      //
       // Make the grants in the transaction that creates the new roles. If the grants were a
-      // separate step,
-      // the command could be interrupted before that step. A second run would then find the roles,
-      // and would not know that the grants are missing.
+      // separate step, the command could be interrupted before that step. A second run would then
+      // find the roles, and would not know that the grants are missing.
       int block = Sql.files(home, ROLES).size();
       statements.set(block, statements.get(block) + roles.aliases(database));
       warnOfSharedRoles(roles);
     }
     if (isSchemaTheInstallers()) {
-      // Give the schema to the role that owns the outbox's tables, so that a dump can be restored
-      // without a superuser. Only a superuser can make a role the owner of a table if that role
-      // lacks CREATE on the schema. A restore sets the owners of the tables before it grants any
-      // privileges. At that point, the role has CREATE only if it owns the schema.
+      // Let the role that owns the outbox's tables own the schema too, so that a dump can be
+      // restored without a superuser. A restore has to make that role the owner of each table.
+      // Unless a superuser runs the restore, PostgreSQL allows this only if the role has CREATE on
+      // the schema. A grant of CREATE would come too late, because a restore sets the owners before
+      // it grants any privileges. The schema's owner has CREATE without a grant.
       statements.add(
           "ALTER SCHEMA %s OWNER TO %s;"
               .formatted(Sql.identifier(migrations.schema()), roles.name("owner")));
@@ -136,9 +138,7 @@ final class OutboxSetup {
   }
 
   /**
-   * Warns if the shared roles, which are the server-wide roles such as {@code outbox_writer}, are
-   * already in use on this server. In that case, granting a shared role to a service does not give
-   * the service access to this installation. The warning is printed directly, because {@code
+   * Warns if the shared roles are already in use on this server. The shared roles are the server-wide roles without a suffix, such as {@code outbox_writer}. If they are in use, granting one of them to a service does not give the service access to this installation. The warning is printed directly, because {@code
    * --print-sql} does not show the plan's warnings.
    */
   private void warnOfSharedRoles(Roles roles) throws SQLException {
@@ -186,10 +186,7 @@ final class OutboxSetup {
   }
 
   /**
-   * Plans to let the outbox accept binary payloads and tombstones. Without this step, the outbox
-   * accepts them only after the connector has registered. With this step, writers do not have to
-   * wait for the connector before they write such events. The {@link Adoption} of an existing table
-   * with a bytea payload column does not have to wait either.
+   * Plans to let the outbox accept binary payloads and tombstones. Without this step, the outbox would refuse such events until the connector has started and registered. Writers would have to wait for the connector, and so would the {@link Adoption} of an existing table whose payload column has the type bytea.
    */
   void planBinary() {
     String table = target.planned().table();
@@ -224,9 +221,7 @@ final class OutboxSetup {
   }
 
   /**
-   * Adds the adoption to the plan. If possible, it first tries the adoption in a transaction that
-   * is rolled back, so that the database's refusal comes before any step has run. It skips this
-   * rehearsal if the plan is only printed as a script.
+   * Adds the adoption to the plan. If possible, this method first rehearses the adoption in a transaction that it rolls back. If the database refuses the adoption, the command thus fails before any step of the plan has run. The rehearsal is skipped if the plan is only printed as a script.
    */
   void planAdoption(Adoption adoption, boolean isScript) throws SQLException {
     if (!isScript && migrations.canBeRehearsed()) {
@@ -280,10 +275,9 @@ final class OutboxSetup {
   }
 
   /**
-   * Plans to record a possible gap for an outbox that needs recovery, if the installed schema is
-   * older than migration V5. Such a schema does not record that the outbox had a slot, so the gap
-   * serves as that evidence. Without the gap, a second run of {@code install} would mistake the
-   * outbox for a new one, and create a new slot.
+   * Plans to record a possible gap for an outbox that needs recovery. The step is planned only if the installed schema is older than migration V5.
+ *
+ * <p>Such a schema does not record that the outbox has had a slot. After the upgrade, a second run of {@code install} would therefore mistake the outbox for a new one, and create a new slot. The recorded gap prevents this, because it shows that the outbox has had a slot.
    */
   void planGapNote() {
     if (migrations.installed() < 5) {
@@ -331,9 +325,7 @@ final class OutboxSetup {
 
   /**
    * Plans to register {@code OutboxCdcSource} as the outbox's relay, as the connector would at its
-   * first start. Registering regenerates the write functions. If the connector ran that DDL, a
-   * PostgreSQL event trigger might refuse it. So {@code install} runs the DDL in advance, and the
-   * connector does not have to redefine any write function when it starts.
+   * first start. Registering runs DDL that regenerates the write functions. A PostgreSQL event trigger might refuse that DDL from the connector, for example if the trigger allows DDL only to a migration role. So {@code install} runs the DDL in advance, and the connector does not have to redefine any write function when it starts.
    *
    * <p>Plan this step after the slot is created, because a registered CDC relay without a slot
    * looks as if its slot was lost.

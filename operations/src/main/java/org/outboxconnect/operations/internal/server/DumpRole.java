@@ -107,9 +107,7 @@ public record DumpRole(String name, boolean ownsDatabase, List<Relation> unreada
   }
 
   /**
-   * Returns a grant that lists only our relations, for a schema that also has other tables. It
-   * avoids {@code ON ALL TABLES}, because an administrator who is not a superuser may be unable to
-   * grant access to those other tables.
+   * Returns a grant that lists our tables and sequences by name. This form is for a schema that also contains the user's tables. {@code ON ALL TABLES} would include the user's tables, and an administrator who is not a superuser may be unable to grant access to them.
    */
   private String grantOnOursIn(String schema) {
     String names =

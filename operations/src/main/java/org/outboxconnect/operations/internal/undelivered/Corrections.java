@@ -29,8 +29,7 @@ import org.outboxconnect.storeadmin.ParkedEvents;
 import picocli.CommandLine.Option;
 
 /**
- * The options with which the retry commands correct an event, and the code that applies those
- * corrections.
+ * Defines the options with which an operator corrects an event in a command such as {@code outboxctl parked retry}, and applies those corrections to the event.
  */
 final class Corrections {
 
@@ -118,7 +117,7 @@ final class Corrections {
    * Applies the corrections to one event. Returns the new value of each changed column as text, by
    * column name.
    *
-   * @param format the payload format that the event's headers name
+   * @param format the format of the event's payload, as stated in the event's headers
    */
   Map<String, String> of(
       String id, PayloadFormat format, @Nullable String headers, @Nullable String original) {
@@ -184,8 +183,7 @@ final class Corrections {
   }
 
   /**
-   * Returns the headers of {@code --set headers}, which replace the event's original headers. If
-   * the payload is not JSON, three of the original headers are kept:
+   * Returns the event's corrected headers. The headers that were given with {@code --set headers} replace the original headers. If the payload is not JSON, however, three of the original headers are kept:
    *
    * <ul>
    *   <li>The header that marks the payload's format is always kept.

@@ -18,7 +18,7 @@ public final class OwnedSettings {
    * A setting whose value the connector chooses itself.
    *
    * @param accepted a regular expression for the harmless values that a user may configure.
-   *     Debezium gets {@code value} whichever of them the user has chosen.
+   *     The user's value is only checked. Debezium always gets {@code value}.
    */
   private record Owned(String key, String value, String accepted, String reason) {
     Owned(String key, String value, String reason) {
@@ -85,9 +85,10 @@ public final class OwnedSettings {
         CdcConfig.DEBEZIUM_CONNECTOR); // Debezium selects its service providers by this class name.
     settings.merge(
         MESSAGE_PREFIXES, "outbox\\..*", (own, ours) -> own.isBlank() ? ours : own + "," + ours);
-    // Turn Debezium's own heartbeats off. Before the task resumes at a stored offset, it verifies
-    // that the slot contains the offset's transaction (see the class Slot). The offsets of
-    // Debezium's heartbeats name no transaction, so they could not be verified.
+    // Turn Debezium's own heartbeats off. Connect would store their offsets, and those offsets name
+    // no transaction. The task could not verify such an offset before resuming at it, because the
+    // task verifies an offset by looking for the offset's transaction in the slot (see the class
+    // Slot).
     settings.put(CdcConfig.HEARTBEAT_INTERVAL, "0");
     // Turn Debezium's retries off. The task reconnects instead, because each reconnect has to
     // repeat the task's checks of the database.

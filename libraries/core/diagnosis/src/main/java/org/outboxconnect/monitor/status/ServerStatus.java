@@ -10,11 +10,11 @@ import org.outboxconnect.monitor.sample.Reading;
 /**
  * What the monitor knows about one configured server. Immutable.
  *
- * @param server its name in the configuration
- * @param look the newest poll that succeeded; null before the first one
- * @param failure why the newest poll failed; null if it succeeded, or there was none yet
- * @param lastAttempt when the newest poll began; null before the first one
- * @param polls polls since the monitor started
+ * @param server the server's name in the configuration
+ * @param look the result of the newest successful poll; null until a poll has succeeded
+ * @param failure why the newest poll failed; null if that poll succeeded, or before the first poll
+ * @param lastAttempt when the newest poll began; null before the first poll
+ * @param polls the number of polls since the monitor started
  * @param failedPolls how many of those polls failed
  * @param events recent changes of the server itself (see {@link Event}), oldest first; at most
  *     {@link #MOST_EVENTS}
@@ -43,8 +43,8 @@ public record ServerStatus(
    * Something that has happened to the server itself, such as a change from standby to primary. It
    * is neither an outbox event nor a fault of a slot.
    *
-   * @param at when it was seen
-   * @param kind a word in lower case, for example {@code role_changed}
+   * @param at when the monitor noticed the change
+   * @param kind a lowercase code for the kind of change, for example {@code role_changed}
    * @param text a sentence that describes what has happened
    */
   public record Event(Instant at, String kind, String text) {}

@@ -20,10 +20,7 @@ public final class Reports extends PendingErrors {
   private static final int NETWORK_TIMEOUT_MILLIS = 10_000;
 
   /**
-   * The settings of the connection that writes the counts. Its lock timeout is shorter than
-   * PostgreSQL's {@code deadlock_timeout}. If this connection and a transaction of the relay block
-   * each other, this connection therefore gives up first, and PostgreSQL does not abort the relay's
-   * transaction.
+   * The settings of the connection that writes the counts. Its lock timeout is shorter than PostgreSQL's {@code deadlock_timeout}, in order to protect the relay's transactions. Suppose that this connection and a transaction of the relay block each other. This connection then times out before PostgreSQL detects the deadlock, so PostgreSQL does not abort the relay's transaction.
    */
   private static final SessionSettings SESSION =
       SessionSettings.BOOKKEEPING
@@ -85,8 +82,7 @@ public final class Reports extends PendingErrors {
     try (Connection connection = connections.open()) {
       connection.setNetworkTimeout(Runnable::run, NETWORK_TIMEOUT_MILLIS);
       SESSION.apply(connection);
-      // The list is empty for an older schema that lacks outbox_relay_report. Nothing is reported
-      // then.
+      // An older schema lacks outbox_relay_report, so the list is empty and nothing is stored.
       List<String> homes = Jdbc.texts(connection, HOMES, outbox);
       connection.setAutoCommit(false);
       for (Map.Entry<String, Counts> entry : byTable.entrySet()) {

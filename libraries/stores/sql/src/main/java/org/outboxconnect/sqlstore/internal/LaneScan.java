@@ -40,8 +40,7 @@ final class LaneScan implements Scan {
   private static final int MAX_STEP = 8;
 
   /**
-   * Sorts the rows in the order of the index on lane and position. If a row limit cuts off the
-   * result, the result thus never contains an event without the earlier events of the same lane.
+   * Sorts the rows in the order of the index on lane and position. With this order, a row limit can cut off only the later events of a lane. If the result contains an event, it also contains the earlier events of the same lane.
    */
   private static final String BY_LANE = " ORDER BY lane, position";
 
@@ -70,8 +69,9 @@ final class LaneScan implements Scan {
     long to = from + (long) Math.min((double) (top - from), wanted * spread);
     List<Key> window = to == from ? List.of() : window(sql, query, from, to, 2 * wanted);
     if (window.size() == 2 * wanted) {
-      // The row limit has cut off the window, so the earlier events of some aggregates may be
-      // missing from it. Return nothing, and use a narrower window for the next read.
+      // The query for the window has reached its row limit. That query is not sorted, so the result
+      // may contain an event but lack an earlier event of the same aggregate. Return nothing, and
+      // use a narrower window for the next read.
       spread = Math.max(1, spread / MAX_STEP);
       return new Found(List.of(), List.of(), from, false);
     } else if (to < top) {
@@ -86,11 +86,14 @@ final class LaneScan implements Scan {
       isCut = late.size() == limit;
     }
     if (isCut && query.buckets().size() == StoreSession.BUCKETS) {
-      // A relay that owns all buckets also keeps the order between aggregates. But the limit has
-      // cut off a result that was sorted by lane, so the events of the first lanes would be sent
-      // ahead of older events in the other lanes. Repeat the query sorted by position, and move the
-      // cursor back to the last position that it returns. The remaining events are then above the
-      // cursor, so later scans read them in their windows and need not repeat this query.
+      // The query for the events at or below the cursor has reached its row limit. That query is
+      // sorted by lane, so its result may lack older events of the last lanes. This relay owns all
+      // buckets, and must then keep the order even between different aggregates, so it cannot use
+      // that result.
+      //
+      // Repeat the query sorted by position, and move the cursor back to the last position that it
+      // returns. The remaining events are then above the cursor, so later scans read them in their
+      // windows and need not repeat this query.
       late = late(sql, query, from, " ORDER BY position", limit);
       long end = late.size() < limit ? from : late.get(limit - 1).event.position();
       return choose(late, query, wanted, START, end, false);
@@ -139,10 +142,9 @@ final class LaneScan implements Scan {
   }
 
   /**
-   * Reads the unpublished events in a window of positions, without their payloads and headers. A
-   * relay that owns all buckets reads a single range of positions instead of one range in each of
-   * the 128 lanes. If most positions in that range belong to unpublished events, it reads the range
-   * directly from the table instead of through the index of unpublished rows.
+   * Reads the unpublished events in a window of positions, without their payloads and headers.
+ *
+ * <p>A relay that owns only some buckets reads the window separately in each lane of those buckets. A relay that owns all buckets would have to read 128 lanes, so it reads the window as a single range of positions instead. It normally reads that range through the index of unpublished rows. If most positions belong to unpublished events, it reads the range directly from the table.
    */
   private List<Key> window(Sql sql, Query query, long from, long to, int limit)
       throws SQLException {

@@ -72,16 +72,13 @@ final class ConsumerDatabase {
      */
     HANDLER,
     /**
-     * The transaction calls the handler for several records. After a deadlock or serialization
-     * failure, each record gets its own transaction.
+     * The transaction calls the handler for several records. After a deadlock or serialization failure, it is not retried as a whole. Instead, each record is retried in a transaction of its own.
      */
     DIVISIBLE_HANDLER
   }
 
   /**
-   * Returns the {@link HandlerClock} that times the handler's calls in this object's transactions.
-   * Call the handler through that clock, so that a call that hangs can be ended together with its
-   * transaction.
+   * Returns the {@link HandlerClock}, which measures how long the current call of the handler has been running. Call the handler through that clock. If the call hangs, another thread can then end both the call and its transaction.
    */
   HandlerClock clock() {
     return clock;
@@ -220,9 +217,7 @@ final class ConsumerDatabase {
   }
 
   /**
-   * Whether the application's {@code MessageContext} has selected a database that no longer exists.
-   * A connection pool reports such a database in the same way as an outage. Without this check, the
-   * transaction would therefore be retried forever.
+   * Whether the failure shows that the application's {@code MessageContext} has selected a database that no longer exists. A connection pool reports a missing database like an outage, so the failure looks transient. Without this check, the transaction would be retried forever.
    */
   private boolean isRemovedTenant(Exception failure) {
     return settings.context() != null && SqlStates.isMissingDatabase(failure);

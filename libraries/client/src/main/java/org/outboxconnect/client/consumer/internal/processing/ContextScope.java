@@ -9,8 +9,7 @@ import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
 
 /**
- * Holds the context that the application's {@link MessageContext} has set on the current thread for
- * one message, such as a tenant. Closing this scope removes the context.
+ * Holds the context for one message, such as the message's tenant. The application's {@link MessageContext} has set this context on the current thread. Closing this scope removes the context.
  */
 record ContextScope(@Nullable AutoCloseable context) implements AutoCloseable {
 

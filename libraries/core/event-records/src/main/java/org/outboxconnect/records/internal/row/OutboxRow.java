@@ -37,8 +37,7 @@ public interface OutboxRow {
   String id();
 
   /**
-   * The topic to show in log and error messages if no valid topic name can be derived for the
-   * event.
+   * A substitute for the name of the event's topic. Log and error messages show it if no valid topic name can be derived for the event.
    */
   String topic();
 }

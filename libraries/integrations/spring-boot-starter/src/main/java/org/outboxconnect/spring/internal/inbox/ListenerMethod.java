@@ -45,7 +45,7 @@ final class ListenerMethod {
   }
 
   /**
-   * Validates a listener method and reads its declarations.
+   * Validates a listener method, and reads its annotations and parameters.
    *
    * @param placeholders resolves Spring's property placeholders in the value of an annotation
    *     attribute
@@ -173,10 +173,9 @@ final class ListenerMethod {
   }
 
   /**
-   * Throws if an old name of an event type has been reused. That is the case if this listener
-   * method's event class lists the name in {@code formerTypes}, while the other method deserializes
-   * events of that name into a different event class. Both methods would then get events that are
-   * meant for only one of them.
+   * Throws if the old name of an event type has been reused for another event class.
+ *
+ * <p>Suppose that this listener method takes the class {@code OrderPlaced}, which lists its old name {@code OrderCreated} in {@code @AggregateEvent.formerTypes}. Suppose also that the listener method {@code other} deserializes events of the type {@code OrderCreated} into a different event class. Both methods would then get every {@code OrderCreated} event, although each event is meant for only one of them.
    */
   void requireDistinctTypes(ListenerMethod other) {
     routes
@@ -194,9 +193,7 @@ final class ListenerMethod {
   }
 
   /**
-   * Whether the listener method accepts a message. A message without an event type counts as
-   * accepted, because it may be meant for this method and must not be skipped silently. {@link
-   * #offer} throws for such a message if no event class can be found for it.
+   * Whether the listener method accepts a message. A message that lacks an event type may be meant for this listener method, and must not be skipped silently. A missing event type is therefore no reason to refuse a message. Instead, {@link #offer} throws if it cannot determine the event class of that message.
    */
   boolean takes(InboxMessage message) {
     return topics.contains(message.topic())
