@@ -1,28 +1,29 @@
--- Writes a heartbeat for a slot, and records what the calling connector supports. OutboxCdcSource calls it at each
--- heartbeat interval. Debezium's own connector class, PostgresConnector, can call it from heartbeat.action.query, and an
--- operator can call it manually. The argument "acknowledged" is the time up to which Kafka has acknowledged every record.
+-- Writes a heartbeat for a slot, and records what the calling connector supports. OutboxCdcSource calls this function at
+-- each heartbeat interval. Debezium's own connector class, PostgresConnector, can call it from heartbeat.action.query, and
+-- an operator can call it manually. The argument "acknowledged" is the acknowledged time, which is the time up to which
+-- Kafka has acknowledged every record.
 --
 -- A connector tells the function what it supports through two settings of its transaction. An operator's call has neither
 -- setting.
--- - outbox.healthy_age is set only by a connector that deletes the safety copies of delivered events. Its value is how old
---   the acknowledged time can get while the connector is healthy.
--- - outbox.parks is set by a connector that sends spilled events. The value true means that the connector also sends held
---   events, once they can be delivered. The value false means that it does not send held events.
+-- - outbox.healthy_age is the greatest age that the acknowledged time can reach while the connector is healthy. Only a
+--   connector that deletes the safety copies of delivered events sets it.
+-- - outbox.parks is set only by a connector that sends spilled events. The value is true if the connector also sends
+--   ("releases") held events once they can be delivered, and false if it does not.
 --
 -- After it has checked that the slot exists, the function takes these steps:
--- 1. It records in outbox_spills.is_served whether the connector sends spilled events. A slot can be spilled only while
---    that column is true. An operator's call never sets the column to false, because spilling must remain possible while
---    the connector is down. The function also records in outbox_held_slots.is_served whether the connector sends held
---    events.
--- 2. It discards stored times that lie in the future because the server's clock was set back. After such a change of the
---    clock, "acknowledged" can still date from before the change. The function therefore ignores that argument until the
---    slot has confirmed a heartbeat that was written after the change.
--- 3. If outbox.healthy_age is set, the function stores the acknowledged time. Writers store safety copies when that time is
---    too old. If a relay calls without that setting, the relay does not clean up safety copies. The function then makes
---    writers stop storing copies, and processes a batch of the existing copies itself. It restores the copies of events
---    that the slot has lost, and deletes the copies of delivered events.
--- 4. It finds the newest heartbeat that the slot has confirmed, deletes all older heartbeats, and inserts the new
---    heartbeat.
+-- 1. It records in outbox_spills.is_served whether the connector sends spilled events, and in outbox_held_slots.is_served
+--    whether the connector sends held events. A slot can be spilled only while outbox_spills.is_served is true. An
+--    operator's call never sets that column to false, because spilling must remain possible while the connector is down.
+-- 2. It discards any stored times that lie in the future because the server's clock was set back. After the clock was set
+--    back, "acknowledged" can still be a time from the old clock. The function therefore ignores that argument until the
+--    slot has confirmed a heartbeat with a time from the new clock.
+-- 3. It handles the safety copies, in one of two ways. If outbox.healthy_age is set, the function stores the acknowledged
+--    time, and writers store safety copies whenever that time is too old. If a connector calls without outbox.healthy_age,
+--    that connector would never delete the copies. The function therefore makes writers stop storing copies, and processes
+--    a batch of the existing copies itself. A copy is restored if the slot has lost its event, and deleted if its event has
+--    been delivered.
+-- 4. It deletes the heartbeats that are older than the newest heartbeat that the slot has confirmed. It then inserts the
+--    new heartbeat.
 CREATE FUNCTION outbox_beat(slot text DEFAULT 'outbox', acknowledged timestamptz DEFAULT NULL) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,13 +1,16 @@
--- Marks outbox rows as fallback rows. For each of them, it inserts a row into outbox_fallback, which is called a flag. The
--- write functions call this function when the slot cannot deliver their events, and outbox_replay_unmarked calls it for
--- rows that are to be published again. The three arrays are parallel, and describe the outbox rows. If "is_retained" is
--- true, the connector marks the rows as published after their delivery instead of deleting them.
+-- Marks outbox rows as fallback rows, by inserting a "flag" for each of them. A flag is a row of the table outbox_fallback.
+-- The write functions call this function when the slot cannot deliver their events, and outbox_replay_unmarked calls it for
+-- rows that are to be published again. Each of the three arrays has one element for each outbox row. If "is_retained" is
+-- true, the connector marks the outbox rows as published after their delivery instead of deleting them.
 --
--- Each flag holds the LSN at which the WAL ended when the flag was written. The connector searches for flags from a stored
--- LSN, the bookmark, which outbox_advance_flag_bookmark moves forward. If the bookmark moved beyond the LSN of a flag that
--- is not yet committed, the connector would miss that flag. This function therefore locks outbox_fallback before it reads
--- the end of the WAL. When outbox_advance_flag_bookmark sees the lock, it knows that a flag may be uncommitted, and does
--- not move the bookmark beyond that flag.
+-- Each flag holds an LSN, which is the end of the WAL at the time when the flag was written. The connector's search for
+-- flags starts at a stored LSN, which is called the "bookmark". outbox_advance_flag_bookmark moves the bookmark forward. If
+-- the bookmark moved beyond the LSN of a flag that is not yet committed, the connector would miss that flag.
+--
+-- To prevent that, this function locks outbox_fallback before it reads the end of the WAL. While the lock is held,
+-- outbox_advance_flag_bookmark assumes that there is an uncommitted flag. It then keeps the bookmark at or below an LSN
+-- that it read before the lock was taken. The new flag's LSN cannot be lower than that LSN, so the connector finds the
+-- flag.
 CREATE FUNCTION outbox_flag_fallback(
   outbox regclass, positions bigint[], ids uuid[], aggregate_ids text[], is_retained boolean
 ) RETURNS void

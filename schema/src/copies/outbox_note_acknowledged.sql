@@ -1,27 +1,29 @@
--- Stores in outbox_copying.acknowledged_at the "acknowledged time", which is the time up to which Kafka has acknowledged
--- every record. outbox_beat calls this function for each heartbeat of a connector that deletes the safety copies of
--- delivered events.
+-- Stores a slot's "acknowledged time" in outbox_copying.acknowledged_at. That is the time up to which Kafka has
+-- acknowledged every record. The connector reports it with its heartbeats. outbox_beat calls this function for each
+-- heartbeat, provided that the connector is one that deletes the safety copies of delivered events.
 --
 -- Writers store safety copies when the acknowledged time is older than a certain delay. An operator can set that delay with
--- outbox_set_copy_after. The default delay is derived from the argument declared_age, with which the connector reports how
--- old the acknowledged time can get while the connector is healthy. The operator's setting and declared_age together are
--- the "rule for copying".
+-- outbox_set_copy_after. The default delay is derived from the argument declared_age. That argument comes from the
+-- connector, and is the greatest age that the acknowledged time can reach while the connector is healthy. The operator's
+-- setting and declared_age together are the "rule for copying".
 --
--- If the slot is lost, outbox_record_gap has to know since when every event has a copy. It calculates that time as the
--- acknowledged time plus the delay. But writers may not have followed the current rule for that long. The column enabled_at
--- therefore records since when they have followed it, and no event before enabled_at is assumed to have a copy.
+-- If the slot is lost, outbox_record_gap needs the time from which every event has a copy. It calculates that time as the
+-- acknowledged time plus the delay. The result is wrong if writers began to follow the current rule only later. The column
+-- enabled_at therefore records when they began to follow it, and no event before enabled_at is assumed to have a copy.
 --
 -- The function takes these steps:
--- 1. At the first acknowledgment, it sets enabled_at to the current time if the acknowledged time is older than enabled_at.
---    The reason is that writers count the delay from enabled_at until the first acknowledgment. Suppose that enabled_at is
---    12:00:00 and the delay is 30 seconds, so writers would begin to copy at 12:00:30. At 12:00:10, the connector reports
---    its first acknowledged time, 11:55:00. By the calculation above, copying began at 11:55:30. In fact it begins only
---    with this call, so enabled_at becomes 12:00:10.
--- 2. It stores the acknowledged time, but never moves acknowledged_at back. An older time can be reported after a restart
---    of the connector's task, because the slot then sends old heartbeats again, and the task first reports their times.
--- 3. It allows for the transactions that were open when the rule last changed, which outbox_note_new_rule has listed. Those
---    transactions can have written events without copies, so the function keeps moving enabled_at forward until they have
---    ended.
+-- 1. It corrects enabled_at when the connector reports its first acknowledged time. Until that first acknowledgment,
+--    writers count the delay from enabled_at. Suppose that enabled_at is 12:00:00 and the delay is 30 seconds, so writers
+--    would begin to copy at 12:00:30. At 12:00:10, the connector reports its first acknowledged time, 11:55:00. That time
+--    is older than the delay, so writers begin to copy at once. But outbox_record_gap would calculate that they began at
+--    11:55:30. So if the first acknowledged time is older than enabled_at, the function sets enabled_at to the current
+--    time, here 12:00:10.
+-- 2. It stores the acknowledged time, but never moves acknowledged_at back. The connector can report an older time after
+--    its task has restarted, because the slot then sends old heartbeats again, and the task first reports the times of
+--    those heartbeats.
+-- 3. It moves enabled_at forward if the rule has changed recently. A transaction that was open when the rule changed can
+--    have written events without copies. outbox_note_new_rule has stored a list of those transactions, and the calls of
+--    this function keep moving enabled_at forward until all of them have ended.
 -- 4. It stores declared_age in the column healthy_age. If the value differs from the previous one, the rule has changed,
 --    and the function records that with outbox_note_new_rule.
 CREATE FUNCTION outbox_note_acknowledged(slot text, declared_age interval, acknowledged timestamptz) RETURNS void

@@ -1,24 +1,29 @@
--- Turns safety copies into fallback rows, and returns the number of copies that it has processed. A copy is due to be
--- restored if the slot can no longer deliver the event, and nothing proves that the slot has delivered it.
--- outbox_cdc_settle_copies, outbox_end_copying and the recovery of a slot call this function. max_rows limits the batch for
--- each outbox, and NULL restores all copies that are due.
+-- Restores the safety copies that are due, by turning them into fallback rows, and returns the number of copies that it has
+-- processed. A copy is due if the slot can no longer deliver the copy's event, and nothing proves that the slot has already
+-- delivered that event. outbox_cdc_settle_copies, outbox_end_copying and the recovery of a slot call this function.
+-- max_rows is the largest number of copies to restore for each outbox. If it is NULL, all due copies are restored.
 --
--- The function first determines due_before, the LSN below which copies are due. There are three cases:
+-- Each copy has the LSN at which it was written. The function first determines due_before, the LSN below which copies are
+-- due. There are three cases:
 -- - The slot is missing or invalidated, or the copies come from another PostgreSQL cluster, as after a restored dump or an
 --   upgrade. All copies are due.
--- - No connector has registered for the slot yet. The copies before the slot's confirmed_flush_lsn are due. The function
---   does not store that LSN for later calls, because the recovery may still advance the slot.
--- - A connector has registered for the slot. The copies before outbox_copying.read_from are due. read_from is the LSN since
---   which the slot has skipped no WAL. If read_from is not known yet, the function sets it to confirmed_flush_lsn.
+-- - No connector has taken the slot yet, which a connector does by registering for it. The slot cannot deliver anything
+--   before its confirmed_flush_lsn, so the copies before that LSN are due. The function does not store that LSN for later
+--   calls, because the recovery may still advance the slot.
+-- - A connector has taken the slot. outbox_copying.read_from is the LSN since which the slot has skipped no WAL, so only
+--   the copies before read_from are due. If read_from is not known yet, the function sets it to confirmed_flush_lsn.
 --
 -- The function then takes these steps:
--- 1. It reassigns copies that were stored under a different number of shards to the current shards.
--- 2. It restores the copies that are due. Each resulting fallback row has an LSN, and the relay publishes the row before
---    any change from that LSN on. Copies from another cluster are older than everything in this server's WAL, so their
---    fallback rows get the LSN 0/1 and are published first. When all copies from the other cluster are restored, the
---    function deletes the slot's row in outbox_copying, because that row describes the other cluster.
--- 3. It adds its result to the setting outbox.restored_copies of the database session. admin/3_slot.sql and outboxctl
---    recover read that setting to report the total of all calls.
+-- 1. Each copy records the shard of its event. If the number of shards has changed since a copy was stored, the function
+--    computes the copy's shard again.
+-- 2. It restores the copies that are due. Each resulting fallback row gets an LSN, and the relay publishes the row before
+--    any change that the slot delivers at or after that LSN. A row normally gets the LSN of its copy. Copies from another
+--    cluster, however, are older than everything in this server's WAL, so their rows get the LSN 0/1 and are published
+--    first.
+-- 3. If the copies come from another cluster, the slot's row in outbox_copying describes that cluster too. The function
+--    deletes that row once all of those copies are restored.
+-- 4. It adds the number of processed copies to the setting outbox.restored_copies of the database session. admin/3_slot.sql
+--    and outboxctl recover read that setting to report the total of all calls.
 CREATE FUNCTION outbox_restore_copies(slot text, max_rows integer) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off

@@ -1,5 +1,5 @@
 -- Drops the expired partitions of an outbox, provided that their events have been delivered. A scheduled housekeeping job
--- calls it. It raises a warning for each expired partition that it keeps.
+-- calls this procedure. The procedure raises a warning for each expired partition that it keeps.
 --
 -- - keep is the retention period. A partition expires that long after its upper bound.
 -- - slots names the replication slots that must have confirmed all rows of a partition. Pass an empty array if the outbox
@@ -95,8 +95,9 @@ COMMENT ON FUNCTION outbox_note_partition_ends(regclass) IS 'Part of outbox_drop
 -- function therefore never waits long for a lock.
 --
 -- 1. It checks whether the partition has to be kept, for example because its events are not known to be delivered.
--- 2. It returns without requesting the lock if a transaction that is older than a second uses the table. Such a transaction
---    may go on for much longer, so the request would probably only delay the writers.
+-- 2. It checks whether a transaction that began more than a second ago is using the table. If so, the function returns
+--    without requesting the lock. Such a transaction may go on for much longer, so the request would probably only delay
+--    the writers.
 -- 3. It locks the parent table first and then the partition. Other statements lock them in that order too, so the opposite
 --    order could deadlock.
 -- 4. Once it has both locks, nobody can write to the partition any more. It repeats the check of step 1, and drops the

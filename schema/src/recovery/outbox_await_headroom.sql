@@ -1,26 +1,31 @@
--- Helps a restore of safety copies to wait while any slot is close to its WAL limit, max_slot_wal_keep_size. The script
+-- Pauses a restore of safety copies while any slot is close to its WAL limit, max_slot_wal_keep_size. The script
 -- admin/3_slot.sql calls this function before each batch of copies that it restores. Restoring writes WAL, which every slot
 -- of the server has to retain, so a restore could invalidate a slot. Waiting helps because a slot whose reader is running
 -- releases that WAL after a while.
 --
 -- A slot's "headroom" (safe_wal_size) is the number of bytes of WAL that can still be written before the slot exceeds the
 -- limit. A slot's "reserve" is the headroom that the slot must have for the restore to continue. By default, the reserve is
--- half of max_slot_wal_keep_size.
+-- half of max_slot_wal_keep_size. The restore waits for every slot whose headroom is below its reserve. A wait has a
+-- deadline, which the setting outbox.recovery_timeout determines. By default, the deadline is 2 minutes after the wait
+-- began.
 --
--- One call performs only one short step of the wait. The caller passes both results to the next call, and repeats the call
--- until "waiting" is NULL. The caller may then restore a batch. The results are:
+-- One call performs only one short step of the wait. The function returns the state of the wait in its two INOUT
+-- parameters:
 --
 -- - "waiting" holds the deadline of the current wait, and the restart_lsn that each awaited slot had when the wait began.
---   The setting outbox.recovery_timeout gives the length of the wait, by default 2 minutes.
+--   It is NULL when the wait is over.
 -- - "reserves" maps a slot's name to a reserve that replaces the default. A null value means that the slot is ignored.
+--
+-- The caller passes both results to the next call, and repeats the call until "waiting" is NULL. The caller may then
+-- restore a batch.
 --
 -- If a slot still has less headroom than its reserve at the deadline, the function gives the slot a new entry in
 -- "reserves":
 --
 -- - If the slot has advanced during the wait, its reserve becomes half of its current headroom. The restore can then use
 --   the other half before it waits again.
--- - If the slot has not advanced, or if the new reserve would be below 4 MB, the function warns, and ignores the slot from
---   then on. One batch writes about 4 MB of WAL.
+-- - If the slot has not advanced, the function raises a warning, and ignores the slot from then on. It does the same if the
+--   new reserve would be below 4 MB, which is about the amount of WAL that one batch writes.
 CREATE FUNCTION outbox_await_headroom(INOUT reserves jsonb, INOUT waiting jsonb)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,7 @@
--- Returns the slots of an outbox that recovery should work on. Each shard yields one JSON object with its slot name,
--- publication and kind of relay. The result is empty if the outbox is not registered. The settings outbox.slot_name,
--- outbox.publication_name and outbox.shards override the registered values. outboxctl recover and the scripts
--- recovery/repair_slot.sql and recovery/retire_slot.sql call this function first.
+-- Returns the slots of an outbox that recovery should work on. outboxctl recover and the scripts recovery/repair_slot.sql
+-- and recovery/retire_slot.sql call this function first. The result has one JSON object for each shard, with the shard's
+-- slot name, publication and kind of relay. The result is empty if the outbox is not registered. The settings
+-- outbox.slot_name, outbox.publication_name and outbox.shards override the registered values.
 --
 -- The function fails in three cases, in which it would not be safe to recover a slot:
 --
@@ -12,9 +12,9 @@
 --    so the events of the other outbox would be lost. To find the registered outboxes, the function reads outbox_registry
 --    in every schema in which the current role owns an installation of Outbox Connect.
 --
--- For case 1, a slot and a publication belong to the outbox if they are registered for it. However, the settings may name a
--- slot that the outbox used before it was registered with a different slot. The function therefore also accepts a slot and
--- a publication that meet all of these conditions:
+-- For case 1, a slot and a publication normally belong to the outbox only if they are registered for it. However, an outbox
+-- can have left one slot for another, and outbox.slot_name may name the former slot. The function therefore also accepts a
+-- slot and a publication that are not registered for the outbox, if all of these conditions hold:
 --
 -- - The slot exists.
 -- - The publication includes the outbox.

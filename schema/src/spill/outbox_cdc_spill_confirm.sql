@@ -1,18 +1,21 @@
--- Records how far "outboxctl spill" has read a slot. The command calls this function at the end of each transaction in
--- which it stores spilled changes, and afterwards confirms "lsn" to the slot. "sender" is the process ID of the command's
--- WAL sender. "end_lsn", "transaction_id" and "micros" describe the last transaction that the command has read from the
--- slot and spilled. They are its end LSN, its ID and its commit time in microseconds.
+-- Records how far "outboxctl spill" has read a slot. The command reads changes from the slot, and stores them in a table.
+-- It calls this function at the end of each transaction in which it stores changes, and afterwards confirms "lsn" to the
+-- slot. "sender" is the process ID of the WAL sender through which the command reads the slot. "end_lsn", "transaction_id"
+-- and "micros" describe the last transaction that the command has read from the slot and spilled. They are that
+-- transaction's end LSN, its ID and its commit time in microseconds.
 --
--- 1. The function stores these three values in the slot's row of outbox_spills, which locks that row.
--- 2. With that row locked, the function checks that the command is still connected to the slot, and fails otherwise. If the
---    command has lost its connection, a connector may already be reading the slot again. That connector would not notice
---    the newly spilled changes.
--- 3. outbox_slots.relay_lsn is the highest LSN that the relay or a spill has confirmed. If the slot is ahead of relay_lsn,
---    the slot was recreated or another program has advanced it, so the function records a possible gap. With or without a
---    gap, the function then raises relay_lsn to "lsn".
--- 4. The table outbox_reads records how far the connector has read each outbox. Each of its rows has a copy of relay_lsn,
---    and is ignored if that copy differs from the original. Step 3 would thus cause the slot's rows to be ignored, although
---    a spill does not change what the connector has read. The function therefore updates each copy that matched before.
+-- The function takes these steps:
+-- 1. It stores those three values in the slot's row of outbox_spills. The update locks that row.
+-- 2. With that row locked, it checks that the command is still connected to the slot, and fails otherwise. If the command
+--    has lost its connection, a connector may already be reading the slot again. That connector would not notice the newly
+--    spilled changes.
+-- 3. It raises outbox_slots.relay_lsn to "lsn". That column holds the highest LSN that the connector or a spill has
+--    confirmed. If the slot is ahead of the column's old value, the slot was recreated or another program has advanced it.
+--    In that case, the function first records a possible gap.
+-- 4. It keeps the slot's rows in outbox_reads in effect. That table records how far the connector has read each outbox, and
+--    a spill does not change what the connector has read. However, each row has its own column relay_lsn, and the row is
+--    ignored if that column differs from outbox_slots.relay_lsn. Step 3 has just changed outbox_slots.relay_lsn, so the
+--    function writes the new value into each row that had the old value.
 CREATE FUNCTION outbox_cdc_spill_confirm(slot text, sender integer, lsn pg_lsn, end_lsn bigint, transaction_id bigint, micros bigint) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

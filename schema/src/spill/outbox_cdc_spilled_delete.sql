@@ -2,18 +2,21 @@
 -- OutboxCdcSource calls this function after it has delivered those changes, or has stored them again as parked or held
 -- events.
 --
--- The column "place" numbers the spilled changes in the order of the slot, with negative values. The range consists of the
--- places that are greater than the argument "after", and at most the argument "upto". The function returns the end of the
--- range that it actually deleted, and the number of deleted events, not counting heartbeats. It takes three steps:
+-- The column "place" numbers the spilled changes in the order in which the slot has sent them. These numbers are negative.
+-- The range consists of the places that are greater than the argument "after", and at most the argument "upto". The
+-- function returns the end of the range that it actually deleted, and the number of deleted events, not counting
+-- heartbeats. It takes three steps:
 --
--- 1. It lowers "upto" if the range would split a group of changes that have the same transaction and LSN. The connector's
---    offset identifies such a change by its number within the group. Suppose that the group consists of A, B and C. If only
---    A were deleted, B would become the first change of the group, and an offset that meant B would then mean C.
+-- 1. It lowers "upto" if the range would otherwise split a group of changes that have the same transaction and LSN. Such a
+--    group must be deleted together, because the connector's offset identifies a change by its number within the group.
+--    Suppose that the group consists of A, B and C, and that the offset refers to the second change, B. If only A were
+--    deleted, the second change would be C, so the offset would refer to the wrong change.
 -- 2. It deletes the changes.
--- 3. It marks the outbox rows of the delivered RETAINED events as published, if those rows may be older than the current
---    slot (their position is at most outbox_marks.baseline). Normally the housekeeping function outbox_mark_published marks
---    delivered rows. It never marks these rows, because the current slot may not have seen them. Without this step, they
---    would be reported as missed, although they have been delivered.
+-- 3. It sets published_at in the outbox rows of some delivered RETAINED events. Normally the housekeeping function
+--    outbox_mark_published does that. But that function skips the rows whose position is at most outbox_marks.baseline,
+--    because they may have been written before the current slot was created. A skipped row would be reported as missed,
+--    although its event has been delivered. This step therefore marks the delivered rows that outbox_mark_published would
+--    skip.
 CREATE FUNCTION outbox_cdc_spilled_delete(slot text, after bigint, INOUT upto bigint, OUT events bigint)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off

@@ -2,9 +2,14 @@
 -- calls this function. "entry" is the outbox's row in outbox_registry, "parts" has the values for the {{placeholders}}, and
 -- "statements" is the code that writes the events.
 --
--- A writer can name an explicit topic for an event, but only a topic that the relay lists. The column "payload" then holds
--- an envelope, which is a JSON object with the topic and the actual payload. The writer repeats the topic in the header
--- __connect.outbox.topic, only so that the write function can check it.
+-- The generated body looks for two reserved headers:
+--
+-- - __connect.outbox.topic names an explicit topic, which is a topic that the writer has chosen for the event. The relay's
+--   setting explicit.topics must list that topic. For an event with an explicit topic, the column "payload" holds an
+--   "envelope". An envelope is a JSON object with the topic and the actual payload. The header repeats the topic only so
+--   that the write function can check it.
+-- - __connect.outbox.payload marks a binary payload or a tombstone. An event with an envelope is always marked as binary,
+--   even if its actual payload is JSON.
 --
 -- The generated body takes these steps:
 --
@@ -14,10 +19,10 @@
 -- 3. It refuses an explicit topic that the relay does not list. It removes the header __connect.outbox.topic, so that the
 --    header is not stored.
 -- 4. If an envelope contains a JSON payload, the body checks the payload's size (check_size). The table's default
---    constraint on the size is not enough here. Every row with an envelope is marked as binary, so the constraint would
---    apply the higher limit that is meant for binary payloads in Base64.
--- 5. The header __connect.outbox.payload marks a binary payload or a tombstone. If the outbox does not accept such events,
---    the body refuses each event that has this header (refuse_binary).
+--    constraint on the size is not enough here. The event is marked as binary, so the constraint would apply the higher
+--    limit that is meant for binary payloads in Base64.
+-- 5. If the outbox does not accept binary payloads and tombstones, the body refuses each event that has the header
+--    __connect.outbox.payload (refuse_binary).
 -- 6. It runs the code in "statements". That code can rely on six arrays of the same length, no NULL among the IDs, and no
 --    header that names a topic.
 --

@@ -151,13 +151,12 @@ public final class PollingOutboxSource extends SourceConnector {
   }
 
   /**
-   * Returns whether any of the tasks with these indexes is not relaying. {@link StandingRestart}
-   * uses the result to decide whether it has to repeat a restart of the tasks.
+   * Returns whether any of the tasks with these indexes is not relaying. After the connector has restarted its tasks, {@link StandingRestart} uses the result to decide whether the restart has failed and must be repeated.
    *
    * <p>A running task always owns the bucket whose number is the task's index. For example, if
    * nobody owns bucket 2 in the database, task 2 is not relaying. The only way to learn that a
    * bucket is free is to acquire it, so this method acquires the free buckets and releases them at
-   * once. A task that starts at the same moment may have to wait a second for its bucket.
+   * once. If a task starts while this method holds its bucket, the task may have to wait a second.
    *
    * @return empty if the database cannot be queried
    */

@@ -36,9 +36,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One task of {@link PollingOutboxSource}. For each database session, the task runs an {@link
- * Engine}. The engine is the polling loop, which reads events and marks them as published. The task
- * needs locks, because Connect calls {@code commitRecord} on the producer's thread, and may call
- * {@code stop} on any thread.
+ * Engine}. The engine is the polling loop, which reads events and marks them as published.
+ *
+ * <p>Several threads use the task, so it needs synchronization: Connect calls {@code commitRecord} on the producer's thread, and may call {@code stop} on any thread.
  */
 public final class PollingOutboxTask extends SourceTask {
 
@@ -168,10 +168,10 @@ public final class PollingOutboxTask extends SourceTask {
     engine = opened;
     idleMarker.use(opened);
     // Record in the database to which topics this task sends events. The call fails if another
-    // running relay
-    // of this outbox has recorded different topics. The tasks of a reconfigured connector restart
-    // one by one, so the other relay may be a task that still has the old settings. The failure is
-    // therefore treated as transient, and this task retries.
+    // running relay of this outbox has recorded different topics. Such a conflict can be temporary:
+    // the tasks of a reconfigured connector restart one by one, so the other relay may be a task
+    // that still has the old settings. This task therefore treats the failure as transient, and
+    // retries.
     opened.destination().declare(null, StoreException.Kind.TRANSIENT);
     LOG.info("Relaying {} as task {} of {}", store, index, count);
     isDisconnected = false;
@@ -185,10 +185,7 @@ public final class PollingOutboxTask extends SourceTask {
   }
 
   /**
-   * Handles an outbox table that is unusable, for example because it is missing. The task keeps
-   * retrying during the grace period, and fails when that period is over. The task waits because an
-   * operator may be recreating the table and granting its privileges, which takes several
-   * transactions. A task that has never been able to use the table fails at once.
+   * Handles an outbox table that is unusable, for example because it is missing. A task that has never been able to use the table fails at once. Any other task keeps retrying, and fails only when the grace period is over. The grace period gives an operator time to recreate the table and to grant its privileges, which takes several transactions.
    */
   private void awaitTable(StoreException cause) throws InterruptedException {
     if (!hasRelayed) {
@@ -331,10 +328,7 @@ public final class PollingOutboxTask extends SourceTask {
      * Returns the advice that ends the error message when the task fails because Kafka has refused
      * an event.
      *
-     * <p>With {@code errors.tolerance=all}, a refusal normally does not fail the task. An
-     * exactly-once worker, however, fails the task despite that setting. On such a worker, each
-     * further attempt to send the event would cost a restart of the task, so the event is parked at
-     * once instead of being retried.
+     * <p>With {@code errors.tolerance=all}, a refusal fails the task only on an exactly-once worker. On such a worker, each further attempt to send the event would cost a restart of the task. The event is therefore parked at once instead of being retried, and the advice says so. Without that setting, the advice tells the operator which settings to change.
      */
     @Override
     public String remedyAfterRefusal() {

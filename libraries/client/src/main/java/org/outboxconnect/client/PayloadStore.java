@@ -18,15 +18,14 @@ public interface PayloadStore {
    * Stores a payload durably, and returns its location. If the writer passes the same name twice,
    * it also passes the same payload.
    *
-   * @param name at most 128 characters from {@code a-z 0-9 -}
+   * @param name the name under which to store the payload. It has at most 128 characters, all from {@code a-z 0-9 -}
    * @param payload the bytes to store, which the implementation must not change
-   * @throws IOException unless the payload has certainly been stored. The writer then fails to
-   *     append the event
+   * @throws IOException if the payload has not been stored, or if it is uncertain whether it has been stored. The writer then fails to append the event
    */
   String put(String name, byte[] payload) throws IOException;
 
   /**
-   * Opens a stored payload. The caller closes the stream, possibly before its end.
+   * Opens a stored payload. The caller closes the stream, possibly without having read all of it.
    *
    * @param location the location that a consumed record names. Do not trust it: reject any location
    *     that {@link #put} could not have returned

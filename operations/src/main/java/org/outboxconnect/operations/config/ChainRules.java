@@ -112,9 +112,9 @@ final class ChainRules {
   private static void foreign(Setup setup, Plugin smt, boolean beforeRouter) {
     String key = smt.key("type");
     String predicate = smt.predicate().type();
-    // Report a harmful SMT as an error only if it is certain to run for outbox events, and as a
-    // warning if it is not. If the SMT's predicate tests the topic or a header, the configuration
-    // alone does not show whether the predicate selects outbox events.
+    // A harmful SMT is reported as an error if it is certain to run for outbox events, and as a
+    // warning otherwise. For example, if the SMT's predicate tests the topic or a header, the
+    // configuration alone does not show whether the SMT runs for outbox events.
     boolean certain =
         predicate.isEmpty()
             || predicate.equals("IsOutboxInsert")

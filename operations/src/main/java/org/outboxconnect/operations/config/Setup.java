@@ -105,8 +105,7 @@ final class Setup {
    *   <li>The connector has the heartbeat query of the one-table setup, which contains the text
    *       {@code 'outbox-heartbeat'}.
    *   <li>The connector has neither {@code table.include.list} nor {@code table.exclude.list}.
-   *       Those filters suggest the full installation, which has a heartbeat table that the
-   *       connector must exclude.
+   *       Either filter would suggest the full installation, because a connector of the full installation needs a filter to exclude the heartbeat table.
    * </ul>
    */
   boolean isOneTable() {
@@ -224,8 +223,7 @@ final class Setup {
   }
 
   /**
-   * Adds a finding for each key that a connector's or SMT's own validation has rejected. Keys that
-   * already have an error are skipped, and so are keys whose value comes from a config provider.
+   * Adds a finding for each key that a connector's or SMT's own validation has rejected. Keys for which an earlier rule has already reported an error are skipped, and so are keys whose value comes from a config provider.
    */
   void rejected(String rule, Config validation) {
     for (ConfigValue value : validation.configValues()) {

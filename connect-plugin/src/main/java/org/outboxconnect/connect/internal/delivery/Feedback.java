@@ -50,10 +50,7 @@ public final class Feedback {
   }
 
   /**
-   * Counts a record that Kafka has refused as a publish error, and also increments a separate
-   * counter of refusals. The producer's own error metric may include the same refusals. The task
-   * compares that metric with the counter to find out whether the producer has had errors that are
-   * not reported yet.
+   * Records that Kafka has refused a record. This method counts a publish error, and also increments a separate counter of refusals. The task compares that counter with the producer's own error metric, which may include the same refusals. If the metric is higher, the producer has had errors that the task has not reported yet.
    */
   public void refusal(String cause) {
     refusals.incrementAndGet();

@@ -9,11 +9,9 @@ import org.outboxconnect.relay.internal.engine.Refusal;
 import org.outboxconnect.relay.internal.kafka.TopicAdmin;
 
 /**
- * Passes to a task what {@code OutboxInterceptor} learns from that task's producer. Connect gives a
- * task no access to its producer. The task cannot find its producer by the client ID either,
- * because the worker may give all producers the same client ID. But Connect creates the task and
- * then its producer on the same thread. The task therefore leaves a {@link Claim} in a thread-local
- * variable, where the producer's interceptor finds it; see
+ * Lets a task observe its Kafka producer. {@code OutboxInterceptor} runs inside the producer, and records the producer's settings, sends and errors in this object. The task reads them from here.
+ *
+ * <p>The task and the interceptor first have to find each other. Connect gives a task no access to its producer. The client ID does not identify the task's producer either, because the worker may give all producers the same client ID. But Connect creates the task and then its producer on the same thread. The task therefore leaves a {@link Claim} in a thread-local variable. The interceptor finds the claim, and stores the producer's link in it; see
  * docs/development/rationale.md#what-does-the-task-infer-about-connect.
  */
 public final class ProducerLink implements AutoCloseable {
@@ -31,8 +29,7 @@ public final class ProducerLink implements AutoCloseable {
     private Claim() {}
 
     /**
-     * Returns the producer's link. It is null until the task starts, and if the producer has no
-     * {@code OutboxInterceptor}.
+     * Returns the producer's link. The result is null until the task starts. It stays null if the producer has no {@code OutboxInterceptor}.
      */
     @Nullable ProducerLink link() {
       return link;
@@ -95,7 +92,7 @@ public final class ProducerLink implements AutoCloseable {
     hasSent = false;
   }
 
-  /** Whether the record that Connect has taken last has reached the producer. */
+  /** Whether the current record has reached the producer. The current record is the one that Connect has most recently begun to process. */
   boolean hasSentRecord() {
     return hasSent;
   }
@@ -155,18 +152,14 @@ public final class ProducerLink implements AutoCloseable {
   }
 
   /**
-   * Stops waiting for the error of an unexplained refusal (see {@link #takeRefusal}). If the
-   * refusal is still unexplained when a new batch begins, its record was dropped without an error.
-   * An error of the new batch must not be mistaken for the cause.
+   * Stops waiting for the error of an unexplained refusal (see {@link #takeRefusal}). If the refusal is still unexplained when a new batch begins, its record was dropped without an error. Without this call, {@link #failed} would add an unrelated error from the new batch to that refusal.
    */
   void batchBegins() {
     unexplained = null;
   }
 
   /**
-   * Returns the <i>unreported</i> error as a refusal. After a send error, Connect either reports
-   * the record to {@code commitRecord} or fails the task. An error is unreported if Connect has not
-   * called {@code commitRecord} for it, so it is the error for which Connect fails the task.
+   * Returns the send error for which Connect fails the task, as a refusal. After a send error, Connect either reports the record to {@code commitRecord} or fails the task. So the fatal error is the one whose record Connect has not reported. This class calls it the <i>unreported</i> error.
    */
   Refusal fatal() {
     return Refusal.of(unreported);
@@ -185,8 +178,7 @@ public final class ProducerLink implements AutoCloseable {
   }
 
   /**
-   * The first refusal that causes the task to fail. It is kept separately from the latest error,
-   * because the other records of its batch fail afterwards with errors of their own.
+   * Returns the refusal that has caused the task to fail, if that refusal concerns one topic or one of its records. After one record is refused, the other records of its batch fail with errors of their own. This class therefore keeps the first refusal separately from the latest error.
    */
   @Nullable Refused refused() {
     return refused;

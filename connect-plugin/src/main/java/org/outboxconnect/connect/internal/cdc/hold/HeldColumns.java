@@ -79,9 +79,7 @@ final class HeldColumns {
   }
 
   /**
-   * Rebuilds a change event from the columns that are stored in {@code outbox_held}. The event is
-   * not read from the slot, so it has no position in the slot's stream. Its record therefore gets
-   * {@code previous}, the position of the previous record, as its offset.
+   * Rebuilds a change event from the columns that are stored in {@code outbox_held}. A record's offset is normally its position in the slot's stream. The rebuilt event is not read from the slot, so it has no such position. Its offset is therefore {@code previous}, the position of the previous record.
    */
   SourceRecord change(String schema, String table, HeldStore.Columns row, Position previous)
       throws SQLException {
@@ -125,9 +123,7 @@ final class HeldColumns {
   }
 
   /**
-   * Converts a value to JSON text that includes the value's Connect schema, and back. This is
-   * needed for a column that a user has added to the outbox table, if only Debezium can convert the
-   * column's type.
+   * Converts a value to JSON text and back. The text includes the value's Connect schema. This class is needed because a user can add a column to the outbox table, and that column can have a type that only Debezium can convert.
    */
   private static final class OtherTypes {
 

@@ -149,7 +149,7 @@ public final class KafkaSettings {
     return producer;
   }
 
-  /** How long a rebalance or a shutdown waits for the handler. */
+  /** How long a rebalance or a shutdown waits for the application's message handler to finish. */
   public Duration handlerGracePeriod() {
     String interval =
         text(

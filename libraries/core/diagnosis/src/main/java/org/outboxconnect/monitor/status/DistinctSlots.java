@@ -19,11 +19,17 @@ import org.outboxconnect.monitor.verdict.SlotAssessment;
 final class DistinctSlots {
 
   /**
-   * Ranks the reports about one slot, so that the most relevant report is kept. It prefers a report
-   * from a poll that is recent enough to rely on. Next, it prefers a report from a database that
-   * has an outbox that uses the slot. Last, it prefers a report in which the slot is {@linkplain
-   * SlotAssessment#expected() expected}, for example because the monitor's configuration names the
-   * slot. In a tie, the report of the first configured server wins.
+   * Ranks the reports about one slot, so that the most relevant report is kept. A report is
+   * preferred if it meets the following criteria, the most important of which comes first:
+   *
+   * <ol>
+   *   <li>The report comes from a poll that is recent enough to rely on.
+   *   <li>The report comes from a database in which an outbox uses the slot.
+   *   <li>The report says that the slot is {@linkplain SlotAssessment#expected() expected} to
+   *       exist, for example because the monitor's configuration names the slot.
+   * </ol>
+   *
+   * <p>In a tie, the report from the database that comes first in the configuration wins.
    */
   private static final Comparator<SlotStatus> RELEVANCE =
       Comparator.comparing((SlotStatus slot) -> !slot.stale())

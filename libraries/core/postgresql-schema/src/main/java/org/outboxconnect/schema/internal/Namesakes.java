@@ -13,8 +13,7 @@ import java.util.stream.Stream;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * Lists the objects in one schema that have a name which the migrations of Outbox Connect use. Such
- * an object was created either by those migrations or by the user. This class tells the two apart,
+ * Lists the objects in one schema whose names the migrations of Outbox Connect use. Such an object was created either by those migrations or by the user. This class tells the two kinds of object apart,
  * and finds the user's objects that would obstruct a migration.
  *
  * @param installed the version of {@code part} (the outbox or the inbox) that is installed in the
@@ -47,7 +46,7 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
       Pattern.compile(
           "(?ms)(\\$(?:function|procedure)\\$).*?\\1|--[^\n]*|\\bIS\\s+'.*?';$|phrases CONSTANT.*?]];");
 
-  /** Reads from the catalog those objects of a schema that have a name which the migrations use. */
+  /** Searches the catalog for a schema's objects whose names the migrations use. */
   public static Namesakes read(Connection connection, SchemaPart part, String schema, int installed)
       throws SQLException {
     List<String> names = part.history().created().stream().map(SchemaObject::name).toList();
@@ -111,10 +110,7 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
    * Returns the names that a user's object must not have, because an upgrade would change that
    * object's owner and privileges.
    *
-   * <p>Only the early outbox migrations make such changes. The early migrations are those with an
-   * entry in {@link SchemaPart#markers}. Each of them sets the owner and privileges of its new
-   * relations and routines, but finds them by name alone. It therefore also takes over a user's
-   * object that has one of those names. A new installation does not run the early migrations, so
+   * <p>Only the early outbox migrations make such changes. The early migrations are those with an entry in {@link SchemaPart#markers}. Each early migration sets the owner and privileges of the relations and routines that it creates, but it finds those objects by name alone. The migration therefore also changes a user's object that has the same name. A new installation does not run the early migrations, so
    * the result is empty if nothing is installed.
    */
   private List<String> seizedNames() {
@@ -125,16 +121,15 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
         part.history().created(installed, part.markers().size()).stream()
             .filter(object -> object.isRoutine() || object.isTableOrView())
             .map(SchemaObject::name);
-    // Migration V17 also takes over the name outbox_discard, although it only replaces that
-    // function.
+    // Migration V17 only replaces the function outbox_discard, but it also changes the owner and
+    // privileges of a user's object with that name.
     return Stream.concat(introduced, installed < 17 ? Stream.of("outbox_discard") : Stream.empty())
         .toList();
   }
 
   /**
    * Returns the names of the routines that a migration refers to without an argument list. Such a
-   * migration fails if the routine has an overload. Only the early migrations (see {@link
-   * SchemaPart#markers}) that are not yet applied are searched.
+   * migration fails if the routine has an overload. This method searches only the early migrations (see {@link #seizedNames}), and skips those that are already applied.
    */
   private Set<String> namesWithoutArguments() {
     if (installed == 0 || part == SchemaPart.INBOX) {
@@ -157,7 +152,7 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
   }
 
   /**
-   * Throws if any object of the user's obstructs the missing migrations; see {@link #obstacles}.
+   * Throws if one of the user's objects obstructs the missing migrations; see {@link #obstacles}.
    */
   public void requireNoObstacle() throws NameTakenException {
     List<SchemaObject> obstacles = obstacles();

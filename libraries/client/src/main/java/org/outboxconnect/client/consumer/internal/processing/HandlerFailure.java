@@ -16,12 +16,10 @@ final class HandlerFailure extends Exception {
   private static final long serialVersionUID = 1L;
   private static final int VALIDATION_SECONDS = 5;
 
-  /** Where a transaction with the handler has failed. */
+  /** The phase of a message's processing in which the failure occurred. */
   enum Phase {
     /**
-     * The failure occurred in the application's message filter or in its {@code MessageContext}.
-     * The context can select another database for a message, such as a tenant's. This phase also
-     * applies if that database is unusable.
+     * The failure occurred before the handler was called, in the application's message filter or in the application's {@code MessageContext}. A {@code MessageContext} can select another database for a message, such as a tenant's database. This phase also applies if the selected database is unusable.
      */
     BEFORE_HANDLER,
     HANDLER,
@@ -40,14 +38,14 @@ final class HandlerFailure extends Exception {
   private final Phase phase;
   private final boolean connectionBroken;
 
-  /** Creates a failure in the handler, and tests whether the handler's connection still works. */
+  /** Wraps an exception that the handler has thrown, and tests whether the handler's connection still works. */
   HandlerFailure(Throwable cause, Connection connection) {
     super(cause);
     this.phase = Phase.HANDLER;
     this.connectionBroken = !isValid(connection);
   }
 
-  /** Creates a failure in a phase in which the connection is not available. */
+  /** Wraps an exception when there is no connection to test. This constructor infers from the exception whether the connection was lost. */
   HandlerFailure(Throwable cause, Phase phase) {
     super(cause);
     this.phase = phase;
