@@ -1,6 +1,6 @@
 -- Examines an application's table that outbox_adopt has adopted, or is about to adopt. A trigger forwards the inserts of an
--- adopted table to an outbox. The function returns one row for each problem that makes the adoption unsafe, and for each
--- doubt that the operator has to resolve by passing a further argument to outbox_adopt.
+-- adopted table to an outbox. The function returns one row for each problem that makes the adoption unsafe. It also returns
+-- a row for each question that the operator has to answer with a further argument of outbox_adopt.
 --
 -- outbox_adopt uses these findings to refuse an adoption, and outbox_check_adoptions reports them. If reads_rows is false,
 -- the function examines only the table's definition, and not its rows.
@@ -86,7 +86,8 @@ COMMENT ON FUNCTION outbox_adoption_findings(outbox_adoptions, boolean) IS
 -- - The database fills the column from a sequence or with a transaction ID. These columns are returned first.
 -- - The column is a number with a name such as "seq" or "version".
 -- - The column is a date or time that is NOT NULL or has a default. This case applies only if the adoption has nothing else
---   to sort by: no argument order_by, no column with the creation time, and no numeric ID.
+--   to sort by: the operator has not passed order_by to outbox_adopt, and the table has neither a column with the creation
+--   time nor a numeric ID.
 CREATE FUNCTION outbox_adoption_order_columns(adoption outbox_adoptions) RETURNS SETOF text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

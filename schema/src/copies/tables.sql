@@ -33,20 +33,24 @@ COMMENT ON COLUMN outbox_copies.event IS 'The row by column name. A column that 
 -- Holds one row for each slot. The row decides when writers store safety copies, and which copies have to be restored
 -- because the slot cannot deliver their events. "The connector" is the CDC relay that reads the slot.
 --
+-- Writers store copies when Kafka has acknowledged nothing for a certain delay. An operator can set that delay with
+-- outbox_set_copy_after. The default is 30 seconds, or healthy_age if that is longer.
+--
 -- - system_identifier identifies the PostgreSQL cluster to which the LSNs of the copies belong.
 -- - read_from is the LSN since which the slot has skipped no WAL. The slot delivers the events after that LSN, so only
 --   earlier copies are restored. NULL means that the LSN stays unknown until a connector has started to read the slot.
 -- - acknowledged_at is the time up to which Kafka has acknowledged every record. The connector reports it with its
---   heartbeats. Writers store copies when that time is too old.
--- - healthy_age is the age that acknowledged_at can reach while the connector is healthy. Only a connector that deletes the
---   copies of delivered events sets this column. While it is NULL, writers store no copies.
--- - relay_cluster is the system identifier and the timeline at the last heartbeat, as outbox_cluster() returns them. A
---   different timeline shows that a standby has been promoted since. A promotion can undo commits together with their
---   copies, so the copies then do not prove that no event was lost.
--- - enabled_at is the time at which the rule for copying last changed. That rule consists of healthy_age and of the delay
---   that outbox_set_copy_after sets.
+--   heartbeats. The delay counts from this time.
+-- - healthy_age is the age that acknowledged_at can reach while the connector is healthy. A connector sets this column only
+--   if it also deletes the copies of delivered events. While the column is NULL, nothing would delete the copies, so
+--   writers store none.
+-- - relay_cluster is the system identifier and the timeline at the last heartbeat, as outbox_cluster() returns them. If the
+--   server's current timeline differs, a standby has been promoted since that heartbeat. A promotion can undo commits
+--   together with their copies, so the copies then do not prove that no event was lost.
+-- - enabled_at is the time at which healthy_age or the operator's delay last changed. If the slot is lost, no event from
+--   before that time is assumed to have a copy.
 -- - forced_at is set if outboxctl spill could not advance the slot to release its WAL. Writers store copies from that time
---   on, until acknowledged_at is later than forced_at.
+--   on, whatever the delay, until acknowledged_at is later than forced_at.
 -- - spilled_at and copied_lsn record the progress of outboxctl spill, which either moves a slot's events into the table
 --   outbox_held or stores safety copies of them.
 CREATE TABLE outbox_copying (
@@ -83,9 +87,9 @@ COMMENT ON COLUMN outbox_copying.copied_lsn IS
 -- when Kafka has acknowledged nothing for that long. If copy_after is NULL, the outbox's writers store no copies at all.
 -- An outbox that uses the default delay has no row.
 --
--- The delay has its own table instead of a new column in outbox_registry, because the function outbox_entry returns a row
--- of outbox_registry. On PostgreSQL 18, a database session that has called that function would fail once the row type
--- changes.
+-- The delay has its own table, because adding a column to outbox_registry would change that table's row type. The function
+-- outbox_entry returns that row type. On PostgreSQL 18, a database session that has already called the function would fail
+-- after such a change.
 CREATE TABLE outbox_copy_times (
   outbox_table regclass PRIMARY KEY,
   copy_after interval

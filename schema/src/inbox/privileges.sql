@@ -1,12 +1,12 @@
 -- Sets the owner and the privileges of new inbox objects. scripts/migration copies this block into the installation script
 -- and into each migration that adds objects, and fills in new_names with the names of those objects.
 --
--- 1. It gives each new object to the owner of the table inbox, and sets the object's privileges:
+-- 1. The block gives each new object the same owner as the table "inbox", and sets the object's privileges:
 --    - PUBLIC may execute the routines in the array for_everyone. Every routine of the inbox runs with its caller's
 --      privileges, so this grant gives no role access to data that the role could not access anyway.
 --    - The objects in the array keeps_default_privileges keep the privileges with which they were created.
 --    - On all other objects, PUBLIC loses its privileges.
--- 2. It grants SELECT on each new table to the roles that can read the whole table inbox_parked. Those roles may be making
+-- 2. The block grants SELECT on each new table to the roles that can read all of inbox_parked. Those roles may be making
 --    backups, and pg_dump fails if it cannot read a table.
 DO $block$
 DECLARE

@@ -12,8 +12,8 @@ END
 $block$;
 
 -- These statements register the first outbox, generate its write functions for this server's version of PostgreSQL, and
--- create the polling relay's table of parked events. The last one merges the outbox's standard CHECK constraints into a
--- single constraint, which makes writes cheaper.
+-- create the polling relay's table of parked events. The last statement merges the outbox's standard CHECK constraints into
+-- a single constraint, which makes writes cheaper.
 INSERT INTO outbox_registry (outbox_table, slot_name, publication_name, shards) VALUES ('outbox', 'outbox', 'outbox', 1);
 SELECT outbox_regenerate('outbox'::regclass);
 SELECT outbox_create_polling('outbox'::regclass);
@@ -21,8 +21,8 @@ SELECT outbox_merge_constraints();
 
 -- Sets vacuum_truncate = off on the tables whose rows are deleted or replaced in normal operation. When vacuum truncates
 -- the empty pages at the end of a table, it takes an exclusive lock, and a standby cancels queries to replay that lock.
--- outbox_fallback and outbox_held are left out on purpose. Queries skip those two tables when they have no pages, so vacuum
--- has to shrink them once they are empty.
+-- outbox_fallback and outbox_held are left out on purpose. Queries skip each of those two tables while it has no pages. An
+-- emptied table loses its pages only if vacuum may truncate it.
 SELECT outbox_keep_pages('outbox'::regclass);
 SELECT outbox_keep_pages(kept::pg_catalog.regclass) FROM pg_catalog.unnest(ARRAY[
   'outbox_copies', 'outbox_heartbeat', 'outbox_bookmarks', 'outbox_held_discards', 'outbox_unmarked', 'outbox_copying',

@@ -6,8 +6,9 @@
 -- - "end_lsn", "transaction_id" and "micros" are the end LSN, the ID and the commit time (in microseconds) of the last
 --   spilled transaction. "end_lsn" is NULL if the stored LSN lies beyond the end of this server's WAL.
 --
--- If "is_check" is true, the function also records in outbox_spills.checked_at that the command has checked the slot. It
--- skips that update if another transaction has locked the row.
+-- If "is_check" is true, the function also sets outbox_spills.checked_at to the current time. It skips that update if
+-- another transaction has locked the row. "outboxctl doctor" reads the column to learn whether "outboxctl spill" has
+-- checked the slot recently.
 CREATE FUNCTION outbox_cdc_spill_state(slot text, is_check boolean,
   OUT first_place bigint, OUT end_lsn bigint, OUT transaction_id bigint, OUT micros bigint)
 LANGUAGE sql VOLATILE SECURITY DEFINER

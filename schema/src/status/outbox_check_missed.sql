@@ -1,17 +1,17 @@
 -- Counts an outbox's missed rows, as outbox_missed_rows does, but examines at most 1,000 rows per call. It serves callers
 -- that repeat the check often: the view outbox_status, and the CDC relay with each heartbeat.
 --
--- The candidates are the unpublished rows that were written before the slot could see them. A candidate is missed unless it
--- is a fallback row or a held event, because the relay reads those from tables instead of from the slot. "missed" is the
--- number of missed rows among the examined candidates. If "is_finished" is false, more candidates may follow, so that
--- number is only a lower bound.
+-- A "candidate" is an unpublished row that was written before the slot could see it. The relay still delivers a candidate
+-- that is a fallback row or a held event, because it reads those from tables instead of from the slot. Every other
+-- candidate is a missed row. The result "missed" is the number of missed rows among the examined candidates. If the result
+-- "is_finished" is false, more candidates may follow, so that number is only a lower bound.
 --
 -- The function examines the candidates in the order of the column "position". It starts at a stored position, which is
 -- called the bookmark. If "advances" is true, the function then moves the bookmark to the first missed row, or past the
 -- examined candidates if none of them is missed. Only the relay passes true.
 --
--- Suppose that a missed row follows 5,000 fallback rows. Each call of the relay moves the bookmark past 1,000 of them. The
--- missed row is therefore found eventually, even if the fallback rows stay in the table.
+-- Suppose that a missed row follows 5,000 fallback rows. Each call from the relay moves the bookmark past 1,000 of them.
+-- The missed row is therefore found eventually, even if the fallback rows stay in the table.
 CREATE FUNCTION outbox_check_missed(outbox regclass, advances boolean, OUT missed bigint, OUT is_finished boolean)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off

@@ -7,22 +7,23 @@
 --   and publication have that name plus a suffix for the shard. The column slots lists the full names of the slots.
 -- - max_event_age is an upper bound on the age of the undelivered events. The paragraph after this list explains how it is
 --   computed under CDC.
--- - relay_delay is computed like max_event_age, but ignores fallback rows and parked events. It includes spilled events,
---   and held events, which wait behind a parked event or for their topic to become available.
+-- - relay_delay is computed like max_event_age, but ignores fallback rows and parked events. Spilled events still count. So
+--   do held events, which wait behind a parked event or for their topic to become available.
 -- - heartbeat_age shows whether the CDC relays still write heartbeats. The view takes the newest heartbeat of each shard,
 --   and reports the age of the oldest of these.
 -- - possible_gap is the latest reason why events may have been lost. If the start of the affected period is known, the text
 --   also names that period.
 -- - quarantined_events counts how often an event was quarantined. An event that the relay sends to the quarantine topic
 --   twice is counted twice.
--- - unfinished_check is either rows_missed or NULL. rows_missed is the problem code for RETAINED rows that the relay never
---   read from the slot. The search for such rows cannot finish at once if the outbox has too many unpublished rows. The
---   column shows rows_missed while the search has neither found the problem nor ruled it out. The CDC connector continues
---   the search, and examines another 1,000 rows with each heartbeat.
+-- - unfinished_check is the code of a problem that has been neither found nor ruled out yet, or NULL. The only such code is
+--   rows_missed, which stands for RETAINED rows that the relay never read from the slot. The search for those rows cannot
+--   finish at once if the outbox has too many unpublished rows. The CDC connector then continues the search, and examines
+--   another 1,000 rows with each heartbeat.
 --
 -- Under CDC, the view cannot see the events that wait in the WAL, so it estimates their age from heartbeats. A slot
 -- delivers in commit order. Once it has delivered a heartbeat, every event that is still in the slot was committed after
--- that heartbeat. max_event_age is therefore the greatest of these three ages:
+-- that heartbeat, and so is younger than the heartbeat. Other undelivered events wait in tables, where the view can read
+-- their age. max_event_age is the greatest of these three ages:
 --
 -- 1. The age of the newest heartbeat that the slowest shard has delivered. Even on an idle outbox, this age can reach two
 --    heartbeat intervals.

@@ -3,7 +3,8 @@
 -- a pattern in which .* stands for any characters. Users and the relays call this function.
 --
 -- The elements come from the lists in the table outbox_relay_topics. Each list is either a relay's setting explicit.topics,
--- or a list that the function outbox_allow_topics has recorded.
+-- or a list that the function outbox_allow_topics has recorded. The result has only the elements that the write functions
+-- currently accept. outbox_topic_condition decides which those are.
 CREATE FUNCTION outbox_explicit_topics(outbox regclass DEFAULT 'outbox') RETURNS text[]
 LANGUAGE plpgsql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

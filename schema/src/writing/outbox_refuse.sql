@@ -2,9 +2,12 @@
 -- content. The write function <table>_emit writes a logical decoding message, which PostgreSQL does not check against the
 -- table's constraints. <table>_emit therefore checks the event itself, and uses this function to raise the error.
 --
--- The call of this function is an argument of coalesce, and the last argument of coalesce writes the message. For a valid
--- event, <table>_emit passes NULL as null_column. This function is STRICT, so PostgreSQL then returns NULL without running
--- it, and coalesce goes on to its next argument. The result type is pg_lsn only because the last argument has that type.
+-- <table>_emit checks and writes an event in one expression of this form:
+--   coalesce(outbox_refuse_null(...), outbox_refuse(...), <write the message>)
+--
+-- If a required column is NULL, <table>_emit passes that column's name as null_column, and this function raises the error.
+-- Otherwise null_column is NULL. This function is STRICT, so PostgreSQL then returns NULL without running it, and coalesce
+-- goes on to its next argument. The result type is pg_lsn only because writing the message returns that type.
 CREATE FUNCTION outbox_refuse_null(schema_name text, table_name text, null_column text) RETURNS pg_lsn
 LANGUAGE plpgsql STRICT
 SET search_path = pg_catalog, pg_temp

@@ -1,10 +1,10 @@
--- Tells whether an outbox's check constraints allow its events to be written as logical decoding messages. The write
+-- Tells whether an outbox has a check constraint that prevents writing its events as logical decoding messages. The write
 -- function <table>_emit normally writes such a message instead of a row. PostgreSQL applies no table constraint to a
--- message, so that function has to check the constraints itself.
+-- message, so <table>_emit has to check the constraints itself.
 --
--- The result is NULL if every constraint can be checked for a message. Otherwise it is a RAISE statement that names a
--- constraint which cannot be checked. The only caller, outbox_generate_writers, does not use the statement itself. If the
--- result is not NULL, that caller makes <table>_emit write rows instead of messages.
+-- The result is NULL if every constraint can be checked for a message. Otherwise it is the text of a RAISE statement that
+-- names a constraint which cannot be checked. The only caller, outbox_generate_writers, ignores that text and only tests
+-- for NULL. If the result is not NULL, the caller makes <table>_emit write rows instead of messages.
 --
 -- A constraint cannot be checked for a message in two cases:
 --

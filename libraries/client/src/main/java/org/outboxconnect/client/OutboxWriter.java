@@ -29,11 +29,8 @@ import org.outboxconnect.contract.internal.ExplicitTopics;
  * <p>On PostgreSQL, the writer calls the write functions of a full installation. For a database
  * that has only an outbox table, use {@link Builder#oneTable}.
  *
- * <p>From the connection, the writer also recognizes MySQL, MariaDB and the other databases that
- * have an {@link org.outboxconnect.sql.SqlDialect}. In those databases, each event stays a row
- * until it is cleaned up, and <b>a failed insert rolls the transaction back</b>. The writer
- * performs that rollback itself, because the database would undo only the failed statement. Do not
- * continue after a failed insert or a deadlock: the next statement begins a new transaction.
+ * <p>The writer also supports MySQL, MariaDB and the other databases that have an {@link org.outboxconnect.sql.SqlDialect}. It detects the database from the connection. In those databases, each event stays in the outbox table until a cleanup deletes it, and <b>a failed insert rolls the transaction back</b>. The writer
+ * performs that rollback itself, because the database would undo only the failed statement. Do not continue after a failed insert or a deadlock. Your next statement would begin a new transaction, which lacks your earlier changes.
  *
  * <p>Delivery is at least once: consumers must expect duplicates and detect them by {@link
  * OutboxEvent#id()}, for example with {@link Inbox}.
@@ -94,12 +91,10 @@ public final class OutboxWriter {
   }
 
   /**
-   * Returns a copy of this writer that, for some aggregates, skips the PostgreSQL advisory lock
-   * that {@link Builder#lockAggregates} takes. Use the copy in an inner transaction that runs while
-   * an outer transaction of the same caller holds those locks. If the inner transaction tried to
-   * take them, it would wait forever.
-   *
-   * @param isHeld whether the caller holds the lock of the aggregate with this type and ID
+   * Returns a copy of this writer that does not lock the aggregates which the caller has already locked. With {@link Builder#lockAggregates}, a writer takes a PostgreSQL advisory lock for each aggregate.
+ *
+ * <p>Use the copy in an inner transaction, while an outer transaction of the same caller holds such locks. If the inner transaction tried to take one of those locks, it would wait forever.
+ * @param isHeld a predicate that receives an aggregate's type and ID, and returns true if the caller already holds that aggregate's lock
    */
   public OutboxWriter withoutLocks(BiPredicate<String, String> isHeld) {
     return new OutboxWriter(this, statements.withoutLocks(requireNonNull(isHeld, "isHeld")));
@@ -141,12 +136,11 @@ public final class OutboxWriter {
    *     OutboxException#eventIndex()}, nothing has been sent, and the transaction can still be used
    * @throws PayloadStoreException if the upload of a large payload fails; nothing has been sent to
    *     the database
-   * @throws UnsupportedPayloadException if the outbox does not accept an event's binary payload, a
-   *     tombstone, or the topic that an event names; the caller must roll back
+   * @throws UnsupportedPayloadException if an event has a binary payload, is a tombstone or names its own topic, and the outbox does not accept such an event; the caller must roll back
    * @throws AbortedTransactionException if an earlier statement of the transaction failed; the
    *     caller must roll back
    * @throws MissingSchemaException if the migrations have not been run; the caller must roll back
-   * @throws DuplicateEventException if the id of an event is in the outbox; the caller must roll
+   * @throws DuplicateEventException if the outbox already has an event with the same ID; the caller must roll
    *     back
    * @throws RefusedByTableException if a constraint of the table refuses an event; the caller must
    *     roll back
@@ -175,10 +169,9 @@ public final class OutboxWriter {
   }
 
   /**
-   * Rejects a transaction in which a statement has failed; call it right before the commit.
-   * PostgreSQL has aborted such a transaction, but with its default settings pgjdbc's {@code
-   * commit()} returns normally, so nothing is stored and no error is reported. If you catch and
-   * ignore SQL errors, you need this check. The writer's own calls perform it too.
+   * Throws if a statement of the transaction has failed. If you catch and ignore SQL errors, call this method right before the commit. The writer's own calls perform the same check.
+ *
+ * <p>PostgreSQL aborts a transaction when one of its statements fails. With the driver's default settings, pgjdbc's {@code commit()} still returns normally. Without this check, nothing would be stored and no error would be reported.
    *
    * <p>With pgjdbc, the check needs no round trip, even behind the common connection pools. With
    * another driver, it takes one round trip. On databases other than PostgreSQL, it checks only
@@ -210,7 +203,7 @@ public final class OutboxWriter {
    * Validates events and returns their stored form, for a store without SQL. This blocks while
    * large payloads are uploaded.
    *
-   * @param maxStoredBytes the store's limit for {@link Row#payload}. It applies in addition to
+   * @param maxStoredBytes the largest size of {@link Row#payload} that the store accepts. This limit applies in addition to
    *     {@link Builder#maxPayloadBytes}
    * @throws InvalidEventException if one of the events cannot be delivered
    */
@@ -296,14 +289,11 @@ public final class OutboxWriter {
      * DELETE}, or only the {@code INSERT} in mode {@link OutboxMode#RETAINED}. With pgjdbc, that is
      * one round trip. The role needs {@code INSERT}, {@code DELETE} and {@code SELECT (id)}.
      *
-     * <p>This setup has Debezium's guarantees and no more: <b>an event is lost unless a usable
-     * replication slot exists from its write until its delivery</b>. Binary payloads, tombstones
+     * <p>This setup has Debezium's guarantees and no more: <b>an event is lost unless a usable replication slot exists the whole time between the event's write and its delivery</b>. Binary payloads, tombstones
      * and events that name their own topic are refused with {@link InvalidEventException}, and
      * {@link #build} refuses {@link OutboxMode#WAL_MESSAGE}.
      *
-     * <p>With this setting, a write to a full installation's own outbox table fails. A write to an
-     * adopted table is accepted. An adopted table is a table of yours with a trigger that forwards
-     * each insert to a full installation.
+     * <p>Such a writer cannot write to the outbox table of a full installation. It can write to an adopted table, which is a table of yours with a trigger that forwards each insert to a full installation.
      */
     public Builder oneTable() {
       isOneTable = true;
@@ -331,7 +321,7 @@ public final class OutboxWriter {
 
     /**
      * Limits the payload size. For JSON, the limit applies to the UTF-8 bytes of PostgreSQL's jsonb
-     * text output, because that text is sent to Kafka. It can be longer than the original, since
+     * text output, because that text is sent to Kafka. That text can be longer than the JSON that you supplied, since
      * PostgreSQL expands exponents and adds spaces. For a binary payload, the limit applies to its
      * length in bytes. The default is 900,000, which leaves room for key and headers below Kafka's
      * default limit of 1 MiB per record. The table has a limit of its own.
@@ -361,9 +351,8 @@ public final class OutboxWriter {
      * the payload store in the consumers first, because they need it to fetch these payloads. A
      * rollback does not delete what was uploaded.
      *
-     * @param thresholdBytes a payload is uploaded if it is larger than this size, or larger than
-     *     {@link #maxPayloadBytes}
-     * @param maxBytes larger payloads are rejected
+     * @param thresholdBytes the size above which a payload is uploaded. A payload above {@link #maxPayloadBytes} is uploaded even if it is below this threshold
+ * @param maxBytes the size above which a payload is rejected
      */
     public Builder payloadStore(PayloadStore store, int thresholdBytes, int maxBytes) {
       large = new LargePayloads(store, thresholdBytes, maxBytes);
@@ -372,9 +361,7 @@ public final class OutboxWriter {
 
     /**
      * Sets the relay's topic pattern, if it differs from the default, {@code
-     * ${aggregate_type}.events}. The writer uses the pattern to check the length of an aggregate
-     * type. Kafka allows 249 characters for the resulting topic name, and the outbox table allows
-     * 242 for the type. The pattern also determines the topic name that a {@link BinarySerializer}
+     * ${aggregate_type}.events}. The writer uses the pattern to check that an aggregate type is not too long. Kafka allows 249 characters for the topic name that results from the pattern, and the outbox table allows 242 for the aggregate type itself. The pattern also determines the topic name that a {@link BinarySerializer}
      * is given.
      *
      * @param pattern a topic name that contains the placeholder {@code ${aggregate_type}} wherever
@@ -403,12 +390,9 @@ public final class OutboxWriter {
      * Takes the trace context from a supplier instead of OpenTelemetry. The supplier is called once
      * per call of the writer, on the calling thread, before anything is sent.
      *
-     * <p>Its values are added to the headers of each event, unless the caller has already set
-     * {@code traceparent}, {@code tracestate} or {@code baggage} on that event, in any letter case.
-     * The supplier cannot make an event fail. Without a valid {@code traceparent}, nothing is
-     * added. A {@code tracestate} or {@code baggage} that is invalid, or does not fit beside the
-     * other headers, is omitted. If the supplier throws, the exception is only logged. Each writer
-     * logs at most one warning, which contains no values.
+     * <p>The supplied values are added to the headers of each event, unless the caller has already set {@code traceparent}, {@code tracestate} or {@code baggage} on that event, in any letter case.
+ *
+ * <p>The supplier cannot make an event fail. If it supplies no valid {@code traceparent}, nothing is added. A {@code tracestate} or {@code baggage} is omitted if it is invalid, or if the event's other headers leave no room for it. If the supplier throws, the exception is only logged. Each writer logs at most one warning about these problems, and that warning contains none of the supplied values.
      *
      * @param supplier gives {@code traceparent}, {@code tracestate} and {@code baggage} as W3C
      *     defines them; an empty map when there is no context

@@ -36,9 +36,7 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
   private static final int COPY_HEADER_BYTES = 19;
 
   /**
-   * A query that returns SQL text: the FROM and WHERE clauses that select the audited rows. The
-   * clauses leave out the rows that {@code outboxctl replay} has inserted. With a polling relay,
-   * that command sends an event again by inserting a copy of the event's row.
+   * A query that returns SQL text: the FROM and WHERE clauses that select the audited rows. With a polling relay, the command {@code outboxctl replay} sends an event again by inserting a copy of the event's row. The clauses leave out those copies.
    */
   private static final String SOURCE =
       """

@@ -27,8 +27,7 @@ final class Rows {
     PARKED,
     QUARANTINED,
     /**
-     * The audit has read a Kafka record for this row. A record that {@code outboxctl replay} has
-     * sent again on an operator's request does not count, and sets {@link #REPLAYED} instead.
+     * The audit has read a Kafka record for this row. An operator can also send an event again with {@code outboxctl replay}. For a record from that command, the audit sets {@link #REPLAYED} instead.
      */
     ARRIVED,
     REPLAYED,
@@ -37,11 +36,8 @@ final class Rows {
   }
 
   /**
-   * The checksums of the payload and the headers of a row or record. The header checksum covers
-   * only the headers that the relay builds from the row, because Debezium or an SMT can add others
-   * to the record. The names of the covered headers can differ from row to row. {@link Checksums}
-   * stores each distinct list of names under a number, and {@code shape} is the number of this
-   * row's list.
+   * The checksums of the payload and the headers of a row or record. Debezium or an SMT can add headers to the record, so the header checksum covers only the headers that the relay builds from the row. Which headers those are can differ from row to row.
+ * @param shape the number under which {@link Checksums} has stored the names of the covered headers
    */
   record Content(int payload, int headers, short shape) {}
 

@@ -20,8 +20,7 @@ import org.outboxconnect.postgresql.internal.replication.PgOutput;
 final class Transfer {
 
   /**
-   * The size of a chunk. A chunk ends when it has this many bytes to store, or when the pass has
-   * read sixteen times this many bytes of the slot's WAL for that chunk.
+   * The size of a chunk. A chunk ends when storing its events would write this many bytes of WAL. A chunk with few events ends instead when the pass has read sixteen times this many bytes of the slot's WAL since the chunk began.
    */
   static final long CHUNK_BYTES = 16 << 20;
 
@@ -67,9 +66,8 @@ final class Transfer {
    * Moves the events that were committed before the LSN {@code end}, or as many of them as the
    * budget allows.
    *
-   * @param budget the bytes of WAL that storing the events may write
-   * @return 0 if all events were moved. If the budget was too small, the result is the bytes of WAL
-   *     that storing the next chunk or transaction would write
+   * @param budget a limit, in bytes, on the new WAL that PostgreSQL writes when this method stores the events
+ * @return 0 if all events were moved. If the budget was too small, the result is the budget that the next chunk or transaction would need
    */
   long run(long end, long budget, Progress progress)
       throws SQLException, IOException, InterruptedException, Transactions.UnknownOutcome {
@@ -82,10 +80,7 @@ final class Transfer {
         try (Transactions.Committed next = reader.next(until, replication::await)) {
           long size = next == null ? 0 : next.walBytes();
           boolean isFull = chunk.walBytes() >= CHUNK_BYTES || chunk.walBytes() + size > left;
-          // Until the reader has reached the end LSN of spilledBefore, the slot may still send that
-          // transaction again. That would show that an earlier pass has already stored every event
-          // that the chunk has collected so far, and add() would discard those events. So do not
-          // commit the chunk before the reader has reached that LSN.
+          // Do not commit the chunk before the reader has reached the end LSN of spilledBefore. Suppose that an earlier pass stored transactions A and B, and was interrupted before it advanced the slot. B is then spilledBefore, and the slot sends both transactions again. This pass adds A to the chunk, because A cannot be recognized as a duplicate. When B arrives, add() recognizes it and empties the chunk. Committing the chunk before that would store A twice.
           if ((next == null || isFull) && reader.reached() >= spilledBefore.endLsn()) {
             if (chunk.walBytes() > left) {
               needed = chunk.walBytes();

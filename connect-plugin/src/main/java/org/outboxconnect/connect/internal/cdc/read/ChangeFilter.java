@@ -34,8 +34,7 @@ import org.outboxconnect.smt.internal.wal.MessageRow;
  * <p>Every slot receives every logical decoding message of the database, so this class has to
  * select the messages that belong to this connector. A message's prefix names its outbox. For each
  * prefix, the database supplies a <i>deadline</i>, which is the latest commit time at which a
- * message still counts as an event for this connector. The deadline is infinite while the outbox's
- * relay is registered as reading messages.
+ * message still counts as an event for this connector. For this connector's own outbox, the deadline is infinite while {@code outbox_registry} says that the relay reads messages. For another relay's outbox, the deadline is negative infinity, so no message counts.
  */
 final class ChangeFilter {
 
@@ -53,10 +52,7 @@ final class ChangeFilter {
    * change's value, which stays the same until the table's definition changes.
    *
    * @param envelope the Connect schema of the value in the records that the SMTs get
-   * @param copyIn 0, unless the table is merely a copy of an outbox, such as a backup or an
-   *     archive. For a copy, this is the ID of the transaction whose change was classified. The
-   *     next transaction's change is classified again, because a copy can become an outbox without
-   *     a change to its Connect schema
+   * @param copyIn the ID of the transaction in which the table was found to be merely a copy of an outbox, such as a backup or an archive; 0 if the table is not a copy. A copy can become an outbox while its Connect schema stays the same, so a copy is classified again in each transaction
    */
   private record Verdict(Kind kind, Schema envelope, long copyIn) {}
 
@@ -64,9 +60,7 @@ final class ChangeFilter {
    * The cached deadline for the logical decoding messages with one prefix.
    *
    * @param untilMicros the deadline. A message that was committed later is not delivered
-   * @param knownAtLsn an LSN that the server had reached before the deadline was read. The deadline
-   *     is up to date for the messages before this LSN. If any other message misses the deadline,
-   *     the deadline is read again, because it may have been extended
+   * @param knownAtLsn an LSN that the server had reached before the deadline was read. The cached deadline is up to date for the messages before this LSN, but may have been extended for later messages. So before a message at or after this LSN is dropped as too late, the deadline is read again
    */
   private record MessageWindow(double untilMicros, long knownAtLsn) {}
 
@@ -92,8 +86,7 @@ final class ChangeFilter {
   /**
    * Classifies a change.
    *
-   * @param outboxes the registered outboxes. Their rows always count as events, so that a row which
-   *     lacks a column is rejected by the SMT {@code OutboxGuard} instead of being ignored.
+   * @param outboxes the registered outboxes. Their rows count as events even if a column is missing. The SMT {@code OutboxGuard} then rejects the incomplete row, which would otherwise be silently ignored
    */
   Kind kindOf(SourceRecord record, Position position, Set<String> outboxes)
       throws SQLException, InterruptedException {
@@ -178,10 +171,7 @@ final class ChangeFilter {
 
   private double messagesUntil(String prefix) throws SQLException {
     double until = catalog.messagesUntilMicros(prefix);
-    // The deadline is negative only if the prefix names another relay's table, whose messages are
-    // never delivered. For any other prefix, ignore the deadline if the connector has the SMT
-    // OutboxMessage, which turns messages into rows. Even a message whose prefix names no table is
-    // then passed to the SMTs, where OutboxGuard decides what happens to it.
+    // A connector that has the SMT OutboxMessage, which turns messages into rows, accepts messages regardless of their commit time. That includes a message whose prefix names no table; the SMT OutboxGuard decides what happens to such a message. The only exception is a prefix that names another relay's table. Its deadline is negative and stays in force, so this connector never delivers those messages.
     return chainReadsMessages && until >= 0 ? Double.POSITIVE_INFINITY : until;
   }
 }

@@ -12,7 +12,7 @@ import org.outboxconnect.schema.internal.OutboxProblem;
  * @param table the table's quoted name, with its schema
  * @param relay {@code cdc}, {@code polling}, {@code switching} or {@code unknown}
  * @param slots the slot of each shard
- * @param messages whether writers emit logical decoding messages
+ * @param messages whether the relay reads logical decoding messages. Only then can writers emit such messages
  * @param maxEventAge an upper bound on the age of undelivered events; null if unknown
  * @param relayDelay like {@code maxEventAge}, but ignoring fallback rows and parked events. Events
  *     that wait behind a parked event still count. Null if unknown
@@ -30,9 +30,7 @@ import org.outboxconnect.schema.internal.OutboxProblem;
  *     it holds
  * @param roleSuffix the suffix of the installation's role names, such as {@code _shop} in {@code
  *     outbox_monitor_shop}; empty if the names have no suffix
- * @param unfinishedCheck the code of a problem, such as {@code rows_missed}, that has been neither
- *     found nor ruled out, because the relay is still searching a backlog of rows for it. No action
- *     is needed. Null if no search is unfinished
+ * @param unfinishedCheck the code of a problem that the relay is still checking for, such as {@code rows_missed}; null if no check is unfinished. A check stays unfinished while the relay has a backlog of rows to examine. The problem has then been neither found nor ruled out, and no action is needed
  */
 public record RelayStatus(
     String home,
@@ -217,9 +215,7 @@ public record RelayStatus(
   }
 
   /**
-   * Whether the relay has read events from the slot but has parked or held them. Held events,
-   * including those that wait behind a parked event, count toward the outbox's delay although the
-   * slot has delivered them. The delay then does not show how far the slot is behind.
+   * Whether the relay has read events from the slot but has parked or held them. If so, {@link #relayDelay} does not show how far the slot is behind. That delay includes held events, such as those behind a parked event, although the slot has already delivered them.
    */
   public boolean holdsEvents() {
     return !isPolling()

@@ -38,18 +38,15 @@ public final class Engine implements AutoCloseable {
   private static final long MAX_FINISH_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /**
-   * The interval of the periodic rescan, which makes the reads consider all unpublished events
-   * again. Normal reads skip <i>held</i> events. These are waiting events that {@link
-   * StoreSession#hold} has moved out of the range of rows that reads examine.
-   *
-   * <p>The engine requests a rescan by itself when it knows that held events can be sent. The
-   * periodic rescan finds the held events that the engine would not look for. This can happen in
-   * two cases:
+   * The time between two periodic rescans.
+ *
+ * <p>An event is <i>held</i> if it has to wait, for example behind a parked event. The engine passes such an event to {@link StoreSession#hold}, after which normal reads skip the event. A <i>rescan</i> makes the next reads consider all unpublished events again, including the held ones.
+ *
+ * <p>The engine requests a rescan as soon as it knows that held events can be sent. The periodic rescan covers two cases in which the engine does not know that reads are skipping an event that can be sent:
    *
    * <ul>
-   *   <li>An event became held while a <i>replay</i> was queueing it. A replay is an operator's
-   *       request to publish stored events again.
-   *   <li>Someone has moved an event out of the examined range by changing the database manually.
+   *   <li>An operator has asked for stored events to be published again. One of those events became held while it was being queued for that purpose.
+   *   <li>Someone has changed the database manually, so that reads treat an event as held.
    * </ul>
    */
   private static final long RESCAN_NANOS = TimeUnit.HOURS.toNanos(1);
@@ -107,16 +104,13 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Acts on the acknowledgements and refusals that have arrived, and adds the next messages to the
-   * sender. If there is nothing to send, this method returns after a short wait at most.
+   * Acts on the outcomes of earlier sends, and adds the next messages to the sender. The outcome of a send is either Kafka's acknowledgement or a {@link Refusal}. If there is nothing to send, this method waits only briefly.
    *
    * @return whether the sender was ready to send more messages
    */
   public boolean poll() throws StoreException, InterruptedException {
     destination.declare(sender.cluster(), StoreException.Kind.TRANSIENT);
-    // Wait for the sender first, and only then act on the outcomes. A refusal can make the sender
-    // ready, and the events that are queued behind the refused event must be withdrawn before
-    // anything is sent.
+    // Wait for the sender first, and only then act on the outcomes. Suppose that event A is refused during the wait, which makes the sender ready. The sender's queue may contain event B, which must not arrive before A. Acting on the refusal removes B from the queue, and that has to happen before anything more is sent.
     boolean isReady = sender.awaitReady(MAX_WAIT_MILLIS);
     settle(0);
     if (buckets.refresh(session, destination, inFlight, time.nanos())) {
@@ -137,7 +131,7 @@ public final class Engine implements AutoCloseable {
 
   /**
    * Returns the {@link Destination}, through which this relay tells the other relays where it sends
-   * events. The host does that before the first poll, by calling {@link Destination#declare}.
+   * events. The host calls {@link Destination#declare} on that object before the first poll.
    */
   public Destination destination() {
     return destination;
@@ -198,9 +192,7 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Reads the next batch and sends it. The store must first confirm two things: that the session
-   * still owned its buckets when it read the rows, and that the rows are durable. Until then, no
-   * row is sent or passed to {@link StoreSession#hold}.
+   * Reads the next batch and sends it. Before any row of the batch is sent or passed to {@link StoreSession#hold}, the store must confirm two things: that the session still owned its buckets when it read the rows, and that the rows are durable.
    */
   private void read() throws StoreException, InterruptedException {
     // Discard pending wake-ups, because the query below finds the events that they announced.

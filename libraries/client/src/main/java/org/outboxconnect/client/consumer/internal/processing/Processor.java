@@ -30,8 +30,7 @@ interface Processor {
   Duration pauseOf(TopicPartition partition);
 
   /**
-   * Whether the processor needs another batch, even one without records, to report progress or a
-   * failure.
+   * Whether the processor has progress or a failure to report. It can report only through a batch, so it then needs another batch, even one without records.
    */
   default boolean wantsBatch() {
     return false;
@@ -57,10 +56,9 @@ interface Processor {
   }
 
   /**
-   * Waits for the records that are still running in partitions that were passed to {@link #drain},
-   * and writes the final progress of those partitions into the batch.
+   * Waits for the records that are still being processed in the given partitions, and writes the final progress of those partitions into the batch. The caller has first passed the partitions to {@link #drain}.
    *
-   * @param deadline when to stop waiting, by {@link System#nanoTime}
+   * @param deadline the value of {@link System#nanoTime} at which to stop waiting
    */
   default void handOver(Batch batch, Collection<TopicPartition> partitions, long deadline) {}
 

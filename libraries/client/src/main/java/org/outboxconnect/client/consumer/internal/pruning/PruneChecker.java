@@ -71,12 +71,7 @@ public record PruneChecker(Map<String, ?> kafka, List<InboxSource> sources, Prun
       List<PartitionOffsets> partitions = List.of();
       Optional<Duration> ahead = settings.ahead();
       if (ahead.isPresent() && !terms.covers(settings.life())) {
-        // Records can stay in this topic for longer than their inbox rows are safely kept, so
-        // Redelivery needs the group's offsets. It also needs to know which records were certainly
-        // appended after the cutoff, because their inbox rows are not pruned. Those are the records
-        // whose timestamp is at least youngFrom. The cutoff itself would be too early a bound, for
-        // two reasons. The topic accepts a timestamp that is up to "ahead" later than the time of
-        // the append. And clocks can be skewed, which the pruner's safety margin covers.
+        // A record of this topic can outlive its inbox row. Pruning is then safe only if the group has committed every record that may have been appended before the cutoff, so read the group's offsets. A record's timestamp does not show exactly when the record was appended. The topic accepts a timestamp that is up to "ahead" in the future. Clocks can also be skewed, which the pruner's safety margin allows for. So youngFrom is the cutoff plus "ahead" plus that margin. A record with that timestamp or a later one was certainly appended after the cutoff, so its inbox row is not pruned.
         Instant youngFrom = cutoff.plus(ahead.get()).plus(terms.margin());
         partitions = facts.partitions(source.group(), topic, youngFrom);
       }

@@ -26,8 +26,7 @@ public final class OutboxChanges {
   private static final int MAX_PREFIX = 200;
 
   /**
-   * Tests whether a table with the columns of an event is nevertheless not an outbox. The query
-   * recognizes two kinds of table:
+   * The query that recognizes tables which have the columns of an event, but are not outboxes. It returns true for two kinds of table:
    *
    * <ul>
    *   <li>An adopted table, which is an application's own table with a trigger that forwards each
@@ -36,10 +35,7 @@ public final class OutboxChanges {
    *       {@code position}, which an outbox has.
    * </ul>
    *
-   * <p>A change without {@code position} does not always come from an archive, because a
-   * publication can have a column list that omits this column from an outbox's changes. Only a
-   * publication of all tables is certain to have no column lists. The query therefore recognizes an
-   * archive only if the publication covers all tables.
+   * <p>An outbox's changes can lack {@code position} too, if the publication has a column list that omits this column. The missing column therefore identifies an archive only if the publication cannot have column lists. That is true only of a publication {@code FOR ALL TABLES}, so the query recognizes an archive only in such a publication.
    */
   private static final String ADOPTED =
       """
@@ -52,9 +48,7 @@ public final class OutboxChanges {
   private OutboxChanges() {}
 
   /**
-   * Whether the rows of a table that no registry lists can be events. The registry alone cannot
-   * decide this, because the slot can still hold the rows of an outbox that has since been renamed,
-   * replaced or dropped.
+   * Whether a table may be an outbox although {@code outbox_registry} does not list it. The slot can deliver events from such a table, because the slot can still hold the rows of an outbox that has since been renamed, replaced or dropped.
    */
   public static boolean mayBeOutbox(
       Connection database,

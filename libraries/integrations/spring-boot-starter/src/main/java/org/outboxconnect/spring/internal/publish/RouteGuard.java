@@ -36,8 +36,7 @@ final class RouteGuard {
   void publish(Runnable statements) {
     if (!hasStatement && selectedByEvent == null) {
       Optional<Object> target = DataSources.currentTarget(router);
-      // Ask the router a second time, and remember no database if the answers differ. The answers
-      // differ if the router balances load, and such a router cannot be checked.
+      // A router that balances load can select another database each time, so this guard cannot check it. To detect such a router, ask a second time. If the answers differ, remember no database, which turns the check off.
       selectedByEvent =
           target.equals(DataSources.currentTarget(router)) ? target.orElse(null) : null;
     }
