@@ -1,18 +1,20 @@
--- Reports the problems of each adopted table, which is an application's own table whose inserts a trigger forwards to an
--- outbox. "outboxctl doctor" calls this function. The function skips a table if the view outbox_status already reports a
--- problem with that table's adoption.
+-- Reports the problems of each adopted table. An adopted table is an application's own table whose inserts a trigger
+-- forwards to an outbox. "outboxctl doctor" calls this function. The function skips a table if the view outbox_status
+-- already reports a problem with that table's adoption.
 --
 -- The result column "rule" names the kind of problem:
 -- - replaced: an adopted table was dropped, and another table has the same columns but is not adopted.
 -- - unchecked: the caller may not read all rows of the table, so the rows were not examined.
--- - renamed: the table was renamed after outbox_adopt last ran, so a table that replaces it would not be noticed.
--- - old-trigger: the table's trigger is from before schema version V13.
--- - marker: the table has a column that records whether a row is published, and setting that column can fail.
+-- - renamed: the table was renamed after outbox_adopt last ran. outbox_status notices that an adopted table was replaced
+--   when another table takes the name that outbox_adopt recorded. It would not notice a replacement under the new name.
+-- - old-trigger: the table's trigger was created before schema version V13.
+-- - marker: the adoption marks each inserted row as published, by setting a column of the table. That can fail, for example
+--   because a constraint uses the column.
 -- - unsent: some rows should have been forwarded, but were not.
 --
--- The result also includes the findings of outbox_adoption_findings, which applies the rules that outbox_adopt checks.
--- Findings about the order of rows are left out. That order matters only for the "backlog", the rows that were still unsent
--- when outbox_adopt ran. Those rows have been sent since.
+-- The result also includes the findings of outbox_adoption_findings, which repeats the checks of outbox_adopt. Findings
+-- about the order of rows are left out. The "backlog" consists of the rows that were still unsent when outbox_adopt ran.
+-- The order matters only for sending that backlog, and the backlog has already been sent.
 CREATE FUNCTION outbox_check_adoptions() RETURNS TABLE(source_table regclass, rule text, problem text, hint text)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

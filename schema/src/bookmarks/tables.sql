@@ -1,7 +1,7 @@
 -- Stores bookmarks, which record where the relay's repeated scans can start. outbox_set_bookmark writes them, and
--- outbox_bookmark reads them. A deleted row stays in its index until VACUUM removes it, and a long-lived snapshot prevents
--- that removal. Without a bookmark, a statement that looks for the first row would have to step over all the dead index
--- entries that a delivered backlog has left.
+-- outbox_bookmark reads them. When the relay has delivered a backlog, the deleted rows leave dead index entries. These stay
+-- until VACUUM removes them, which a long-lived snapshot can prevent. Without a bookmark, each scan for the first live row
+-- would have to step over all of those entries.
 --
 -- - subject names the kind of scan, and scope names the outbox, shard or slot that is scanned.
 -- - start is the point at which the scan can start, such as an LSN, a position or a time, converted to a number.
@@ -14,8 +14,10 @@
 --
 -- The table is unlogged, so it writes no WAL, and a publication FOR ALL TABLES does not include it. A crash empties the
 -- table, but a lost bookmark only makes the next scan slower. The table also holds one kind of row that is not a bookmark.
--- When the rule for storing safety copies changes, outbox_note_new_rule stores a list of the open transactions here. Losing
--- that list in a crash is harmless too, because the crash also ends those transactions.
+-- Writers store safety copies once Kafka has acknowledged nothing for a certain delay. When that delay changes,
+-- outbox_note_new_rule stores a list of the open transactions here, because they may have written events without copies.
+-- The list is needed only until those transactions have ended. A crash ends them, so losing the list in a crash is harmless
+-- too.
 CREATE UNLOGGED TABLE outbox_bookmarks (
   subject        text        NOT NULL,
   scope          text        NOT NULL,

@@ -1,9 +1,10 @@
 -- Records in outbox_slots.relay_lsn that the relay is about to confirm an LSN to its slot. OutboxCdcSource and outboxctl
--- spill must call it before each confirmation.
+-- spill must call this function before each confirmation.
 --
--- As long as only these callers advance the slot, its confirmed position is never ahead of relay_lsn. A slot that is ahead
--- is therefore assumed to have been recreated or advanced by another program, and to have skipped events. Before this
--- function updates relay_lsn, it calls outbox_note_slot_skip, which checks for such a skip and records the loss of events.
+-- As long as only these two callers advance the slot, the slot's confirmed position is never ahead of relay_lsn. If the
+-- slot is ahead, another program is assumed to have recreated or advanced it, so the slot has skipped events. Updating
+-- relay_lsn would hide such a skip. This function therefore first calls outbox_note_slot_skip, which checks for a skip and
+-- records the loss of events.
 CREATE FUNCTION outbox_cdc_confirm(slot text, lsn pg_lsn) RETURNS void
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

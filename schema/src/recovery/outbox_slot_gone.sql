@@ -1,12 +1,13 @@
 -- Records a possible gap for a slot that is missing or invalidated, and restores the slot's safety copies to the outbox as
--- fallback rows. It also deletes the slot's entries in outbox_marks. The housekeeping function outbox_mark_published uses
--- those entries to tell which outbox rows the slot has seen. The result is true if there was anything to record, restore or
--- delete. "slot" is the slot name without the shard's suffix, and "shards" is the number of shards.
+-- fallback rows. It also deletes the slot's entries in outbox_marks, from which the housekeeping function
+-- outbox_mark_published decides which outbox rows the relay has read from the slot. The result is true if there was
+-- anything to record, restore or delete. "slot" is the slot name without the shard's suffix, and "shards" is the number of
+-- shards.
 --
 -- The script admin/3_slot.sql calls this function before it creates a slot. An administrator who creates a slot by hand
--- must do the same, and must commit the call before creating the slot. The order matters because restoring a copy inserts a
--- row into the outbox. If the new slot already existed, it would have to retain the WAL of these inserts. Each restored
--- event would also be delivered twice: as a fallback row, and through the slot.
+-- must also call this function first, and must commit that call before creating the slot. The order matters because
+-- restoring a copy inserts a row into the outbox. If the new slot already existed, it would have to retain the WAL of these
+-- inserts. Each restored event would also be delivered twice: as a fallback row, and through the slot.
 CREATE FUNCTION outbox_slot_gone(slot name DEFAULT 'outbox', shards integer DEFAULT 1) RETURNS boolean
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

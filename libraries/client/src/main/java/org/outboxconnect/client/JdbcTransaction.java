@@ -32,11 +32,7 @@ record JdbcTransaction(OutboxWriter writer, ConnectionSource connections)
   public void preventCommit() throws SQLException {
     Connection connection = connections.get();
     if (HandlerConnection.unguarded(connection) != connection) {
-      // The inbox has wrapped this connection, so the record was sent by an inbox handler. A
-      // handler is the application's code that applies a consumed message. The other branch
-      // prevents the commit by aborting the connection, but here a rollback is enough, and the
-      // connection stays open. The inbox notices the rollback, and counts it as a failed attempt to
-      // apply the message.
+      // The inbox has wrapped this connection, so the caller is an inbox handler, which is the application's code that applies a consumed message. The inbox notices a rollback of the handler's transaction, and counts it as a failed attempt to apply the message. A rollback is therefore enough, and the connection can stay open. For any other caller, the next branch prevents the commit by aborting the connection.
       SqlRefusal.rollBack(connection);
     } else if (!connection.isClosed()
         && !connection.getAutoCommit()

@@ -6,15 +6,15 @@ import java.util.function.Supplier;
 import org.outboxconnect.monitor.verdict.Severity;
 
 /**
- * Where alerts are posted.
+ * The settings of a webhook, to which the monitor posts alerts.
  *
  * @param name the webhook's unique name in logs and metrics
  * @param url supplies the webhook's URL, and is called for each request; the URL is treated as a
  *     secret, because it often contains a token
  * @param format the format of the request body
  * @param minimum the lowest severity that is sent
- * @param repeatInterval after how long an alert that persists is sent again
- * @param headroomAlerts when the webhook receives the alerts about a slot's headroom. The headroom
+ * @param repeatInterval the interval at which an alert is sent again while it is firing
+ * @param headroomAlerts the mode that decides whether the webhook receives the alerts about a slot's headroom. The headroom
  *     is the amount of WAL that can still be written before the slot is invalidated or the disk is
  *     full
  */
@@ -38,8 +38,7 @@ public record WebhookConfig(
    */
   public enum HeadroomMode {
     /**
-     * The webhook receives new headroom alerts only while nothing scrapes the monitor's metrics. If
-     * the metrics are scraped, Prometheus is assumed to raise these alerts itself.
+     * The monitor starts a headroom alert for this webhook only while nothing scrapes the monitor's metrics. If the metrics are scraped, Prometheus is assumed to raise the alert itself. An alert that is already firing continues when the scraping begins.
      */
     AUTO,
     ALWAYS,

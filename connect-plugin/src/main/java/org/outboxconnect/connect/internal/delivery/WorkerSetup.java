@@ -19,9 +19,7 @@ import org.slf4j.LoggerFactory;
  * Connect worker.
  *
  * <p>A task must create this object in its constructor. Connect gives a task no access to its
- * producer, but it constructs the task and then the producer on the same thread. This object leaves
- * a claim in a thread-local variable, through which {@link ProducerLink} matches the next producer
- * on that thread to the task.
+ * producer, but it constructs the task and then the producer on the same thread. This object therefore leaves a {@link ProducerLink.Claim} in a thread-local variable. The next producer that is created on that thread stores its {@link ProducerLink} in the claim, and the task observes the producer through that link.
  */
 public final class WorkerSetup {
 
@@ -70,9 +68,7 @@ public final class WorkerSetup {
 
   private ConnectWorker observe(Task task) {
     // Look up the producer's JMX metrics by the client ID that the producer is expected to have:
-    // the connector's producer.override.client.id, or else Connect's default ID for this task. The
-    // actual ID can differ, because the worker may give all its producers the same ID. That shared
-    // ID is not used, because the metrics under it could belong to another task.
+    // the connector's producer.override.client.id, or else Connect's default ID for this task. If the worker gives all its producers the same ID instead, the lookup finds no metrics. Looking up that shared ID would not help, because its metrics could belong to another task's producer.
     String clientId = ProducerMetrics.clientId(task.settings, task.index);
     ProducerLink link = claim.link();
     ConnectWorker worker =

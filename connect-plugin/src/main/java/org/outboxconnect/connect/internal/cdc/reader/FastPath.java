@@ -11,9 +11,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides whether a task uses the fast path. The <i>fast path</i> consists of the classes of the
- * package {@code fast}, which speed Debezium up by using Debezium's internals. This class loads
- * those classes by name, so that they are never linked against a Debezium version other than the
- * tested version.
+ * package {@code fast}, which speed Debezium up by using Debezium's internals. Those internals can differ in any version of Debezium other than the tested one. This class therefore refers to the fast path's classes only by name, so that the JVM loads them only after the version has been checked.
  */
 public final class FastPath {
 

@@ -124,9 +124,7 @@ public final class BeanNamesAutoConfiguration {
     BeanDefinition definition = beans.getBeanDefinition(from);
     beans.removeBeanDefinition(from);
     beans.registerBeanDefinition(to, definition);
-    // The renamed bean may have @Bean methods. The definitions of the beans that those methods
-    // create refer to the renamed bean by name, so update these references. Spring's conditions
-    // need them to find the types of the created beans while the temporary name is in use.
+    // If the renamed bean has @Bean methods, it is the factory bean of other beans, whose definitions refer to it by name. Update these references, even for a temporary name. While that name is in use, Spring evaluates conditions, and it needs the factory bean to find the types of those other beans.
     Stream.of(beans.getBeanDefinitionNames())
         .map(beans::getBeanDefinition)
         .filter(made -> from.equals(made.getFactoryBeanName()))

@@ -229,8 +229,7 @@ public final class OutboxContainers implements Startable {
   }
 
   /**
-   * A PostgreSQL container that runs the migrations as part of its start, because Spring Boot may
-   * start it before the other two containers.
+   * A PostgreSQL container that runs the migrations as part of its own start. Spring Boot may start this container directly, before the other two containers. Running the migrations here ensures that the tables exist in that case too.
    */
   private final class Postgres extends PostgreSQLContainer {
 

@@ -19,12 +19,9 @@ import org.slf4j.LoggerFactory;
  * Tracks the topics and partitions that currently refuse all events. Such a state is called an
  * <i>outage</i>. The affected events are <i>suspended</i>, which means that they wait in the
  * outbox. After each backoff, one of these events is sent to test whether the outage has ended.
- * This class calls that event the <i>probe</i>. The other events follow only when Kafka has
- * acknowledged the probe, so no event can arrive out of order when the outage ends.
+ * This class calls that event the <i>probe</i>. The other events stay suspended until Kafka has acknowledged the probe. If they were sent together with the probe, the outage could end between two events, and the later event would reach Kafka before the refused one.
  *
- * <p>The first probe is found by a rescan, which reads the unpublished events again from the start.
- * The probe is therefore the oldest unpublished event of its aggregate. Later tests send the same
- * event again, so their cost does not depend on how many events are waiting.
+ * <p>To find an outage's first probe, this class requests a <i>rescan</i>, in which the relay reads the unpublished events again from the start. The first affected event that the relay then sends becomes the probe, so the probe is the oldest unpublished event of its aggregate. Later tests send the same event again without a rescan, so their cost does not depend on how many events are waiting.
  */
 final class Outages {
 
@@ -61,8 +58,7 @@ final class Outages {
   }
 
   /**
-   * The outages by aggregate type. All outages of one type assume the same number of partitions, so
-   * an event never belongs to more than one outage.
+   * The outages by aggregate type. An event's partition is computed from its aggregate ID and the topic's number of partitions. All outages of one type use the same number of partitions, so an event never belongs to more than one outage.
    */
   private final Map<@Nullable String, List<Outage>> byType = new HashMap<>();
 
@@ -130,9 +126,7 @@ final class Outages {
             .toList()) {
       Event probe = outage.probe;
       if (probe != null && outage.repeatsProbe && !isParked.test(probe)) {
-        // Clear repeatsProbe, because this probe may never be sent: another relay may already have
-        // published the event. The next call of this method then looks for a new probe. If the
-        // probe is sent, sent() sets repeatsProbe again.
+        // Clear repeatsProbe until sent() reports that the caller has sent this probe. The caller may never send it, because another relay may already have published the event. repeatsProbe then stays false, so the next call of this method looks for a new probe.
         outage.repeatsProbe = false;
         due.add(probe);
       } else {
@@ -162,8 +156,7 @@ final class Outages {
   }
 
   /**
-   * Makes each outage find a new probe. Call it when the current probes may belong to another
-   * relay's buckets.
+   * Makes each outage find a new probe. Call it when this relay's buckets have changed, because another relay may have become responsible for the current probes.
    */
   void replaceProbes() {
     all().forEach(outage -> outage.repeatsProbe = false);

@@ -27,7 +27,7 @@ public interface Sender {
    *
    * <p>After a message has been refused, the sender must not send later messages of the same
    * aggregate until the next call of {@link #awaitReady} has returned. Those messages would reach
-   * Kafka before the refused one. The pause gives the engine time to {@link #withdraw} them.
+   * Kafka before the refused one. While the sender holds them back, the engine learns of the refusal, and removes them from the queue with {@link #withdraw}.
    */
   void add(List<Message> messages) throws InterruptedException;
 
@@ -40,9 +40,7 @@ public interface Sender {
   }
 
   /**
-   * Whether the host can publish binary payloads and tombstones. The result is false if the host
-   * would publish the text with which the outbox stores such a payload, instead of the bytes or the
-   * null value.
+   * Whether the host can publish binary payloads and tombstones. The outbox stores both in an encoded form, as text. The result is false if the host would publish that text instead of the original bytes or the tombstone's null value.
    */
   default boolean carriesBytes() {
     return true;

@@ -113,10 +113,7 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
   }
 
   /**
-   * Whether {@code outbox_held} may have rows. This method checks the table's size, which needs no
-   * privilege. It does not select from the table, because that could fail. If the database roles
-   * were created by an earlier version of the script {@code admin/1_roles.sql}, they lack the
-   * privilege to read the table.
+   * Whether {@code outbox_held} may have rows. Database roles that were created by an earlier version of the script {@code admin/1_roles.sql} lack the privilege to read that table, so selecting from it could fail. This method checks the table's size instead, which needs no privilege.
    */
   private boolean hasHeldEvents() throws SQLException {
     return database.hasOur("outbox_held")
