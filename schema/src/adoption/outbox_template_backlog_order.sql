@@ -6,9 +6,10 @@
 -- 3. The system column cmin, which orders the statements within one transaction.
 -- 4. The row's address, ctid.
 --
--- xmin is ignored for a row whose creation time has a fraction of a second. If two rows have the same creation time at that
--- precision, they come from one transaction. Their xmin can still differ if that transaction used savepoints, but it then
--- does not show the order of the rows. Such rows are ordered by cmin instead.
+-- Part 2 is skipped for a row whose creation time includes a fraction of a second. Suppose that two rows have the same
+-- creation time, down to that fraction. Both rows then come from one transaction. If that transaction used savepoints, the
+-- rows can have different values of xmin, and those values do not show which row was written first. The two rows are
+-- therefore ordered by cmin.
 CREATE FUNCTION outbox_template_backlog_order(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,19 +1,23 @@
 -- Records what happened when the CDC relay tried to send events from outbox_held. The four arrays have one element for each
 -- event. An event is identified by its place, which is its sequence number in outbox_held. The outcome is one of these:
 --
--- - 'delivered': Kafka has acknowledged the event. The function deletes the event from outbox_held, and marks its retained
---   row in the outbox table as published, if there is such a row.
+-- - 'delivered': Kafka has acknowledged the event. The function deletes the event from outbox_held. If the event also has a
+--   retained row in the outbox table, the function marks that row as published.
 -- - 'refused': the event has caused the Kafka Connect task to fail. The function parks the event and sets is_refused.
--- - Any other outcome, such as 'parked', is the new state of an event that has to stay in outbox_held.
+-- - Any other outcome, such as 'parked': the event has to stay in outbox_held. The function stores the outcome as the
+--   event's new state.
 --
--- For a refused event, the function also decides on holds_topic, the column that makes all events of the topic wait:
+-- A parked event normally blocks only its own aggregate. If its column holds_topic is true, it blocks its whole topic. For
+-- the outcome 'refused', the function chooses the value of holds_topic as follows:
 --
 -- - If the event was already parked, the failed attempt was an automatic retry by the relay. holds_topic keeps its value.
--- - Otherwise, the function sets holds_topic if another parked event of the topic was refused within the last ten minutes.
+-- - If the event was not parked yet, holds_topic becomes true only if another parked event of the same topic was refused
+--   within the last ten minutes.
 --
--- The function is SECURITY DEFINER, so marking a row runs the triggers of the row's table with the privileges of this
--- function's owner. To keep the triggers of an arbitrary table from getting those privileges, the function marks a retained
--- row only if its table is a registered outbox, and if the function's owner has the privileges of the table's owner.
+-- Marking a retained row as published runs the triggers of the row's table. The function is SECURITY DEFINER, so those
+-- triggers run with the privileges of the function's owner. The triggers of an arbitrary table must not get those
+-- privileges. The function therefore marks a row only if the table is a registered outbox, and the function's owner has the
+-- privileges of the table's owner.
 CREATE FUNCTION outbox_cdc_held_outcomes(slot text, places bigint[], outcomes text[], topics text[], reasons text[]) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -5,8 +5,9 @@
 -- If an outbox is locked, outbox_alter_each retries for up to a minute. Each attempt covers all outboxes in one
 -- subtransaction, so that a failed attempt releases the locks on all of them.
 --
--- An outbox is skipped if the current role lacks the privileges of the outbox's owner. If alter_one is outbox_regenerate or
--- one of its steps, a skipped outbox receives the change when outbox_regenerate is next called for that outbox.
+-- An outbox is skipped if the current role lacks the privileges of the outbox's owner. If alter_one is outbox_regenerate,
+-- or a function that outbox_regenerate calls, a skipped outbox still receives the change later. That happens at the next
+-- call of outbox_regenerate for that outbox.
 CREATE FUNCTION outbox_alter_each(alter_one regprocedure) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

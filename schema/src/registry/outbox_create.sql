@@ -10,9 +10,9 @@
 -- 4. It inserts or updates the registry's row.
 -- 5. It generates the write functions. For a new outbox, it also warns about unexpected privileges.
 --
--- If the slot, the publication or the number of shards changes, the outbox's connector has yet to register for the new
--- values. Until it does, it is unknown whether that connector reads logical decoding messages. Step 4 therefore also
--- makes these changes to the registry's row:
+-- A connector records in the registry whether it reads logical decoding messages. After a change of the slot, the
+-- publication or the number of shards, no connector has registered for the new values yet. It is then unknown whether such
+-- messages will be read. Step 4 therefore also makes these changes to the registry's row:
 --
 -- - If "relay" is "cdc", it becomes "unknown".
 -- - messages_until becomes a time at most one day ahead. The write functions write logical decoding messages only while
@@ -118,13 +118,14 @@ COMMENT ON FUNCTION outbox_check_names(text, text, text, integer) IS 'Private: p
 --
 -- If a table with the requested name exists, the function returns that table instead. The existing table can be an outbox
 -- of this installation, perhaps partitioned or with further columns, or it can be somebody's unrelated table. The function
--- therefore checks it first:
+-- therefore first checks that the existing table meets these conditions:
 --
--- 1. Its owner must be the current user or the owner of the original table. The write functions run with the privileges of
---    the table's owner, so only these two roles are trusted. The function's body calls such a role "one of us".
--- 2. It must have the first nine columns of the original, which are the standard columns of an outbox. Later columns of the
---    original are not compared, because the service has added them for its own use.
--- 3. It must have the original's CHECK constraints whose names begin with "outbox_", and it must be a logged table.
+-- 1. Its owner is the current user or the owner of the original table. The write functions run with the privileges of the
+--    table's owner, so only these two roles are trusted. The function's body calls such a role "one of us".
+-- 2. It has the first nine columns of the original table, which are the standard columns of an outbox. Any further columns
+--    of the original table were added by a service for its own use, so the existing table does not need them.
+-- 3. It has those CHECK constraints of the original table whose names begin with "outbox_".
+-- 4. It is a logged table.
 CREATE FUNCTION outbox_create_table(original regclass, schema_name text, table_name text) RETURNS regclass
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

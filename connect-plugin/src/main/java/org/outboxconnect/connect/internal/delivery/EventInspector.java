@@ -60,8 +60,7 @@ public interface EventInspector {
   }
 
   /**
-   * Returns the event's outbox table as {@code schema.table}, if the task relays several tables and
-   * knows which of them the event is from. The result is null in all other cases.
+   * Returns the event's outbox table as {@code schema.table}. The result is null if the task relays only one table, or does not know which table the event is from.
    */
   default @Nullable String table(SourceRecord record) {
     return null;

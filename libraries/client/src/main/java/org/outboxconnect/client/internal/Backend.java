@@ -51,16 +51,12 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
   }
 
   /**
-   * Whether an error aborts the whole transaction. If it does not, the client has to roll the
-   * transaction back itself.
+   * Whether the database aborts the whole transaction when a statement fails, as PostgreSQL does. On other databases, the client has to roll the transaction back itself.
    */
   boolean abortsTransactions();
 
   /**
-   * Returns a mark with which the caller can later check that the current transaction is still
-   * open. That check is needed because many databases roll a transaction back after a deadlock, and
-   * let the next statement begin a new one. Without the check, the caller could commit only the
-   * statements that followed the deadlock.
+   * Returns an object with which the caller can later check that the current transaction is still open. That check is needed because many databases roll a transaction back after a deadlock, and let the next statement begin a new one. Without the check, the caller might commit that new transaction, which lacks the changes from before the deadlock.
    */
   SqlDialect.TransactionMark markTransaction() throws SQLException;
 
@@ -101,7 +97,7 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
    */
   record Pruned(int deleted, OffsetDateTime reached) {}
 
-  /** Marks the delivered rows of an outbox as published, unless its relay marks them itself. */
+  /** Marks the rows that a CDC relay has delivered as published, and returns the number of marked rows. A polling relay marks its rows itself, so this method does nothing for a polled outbox. */
   long markPublished(String quotedTable) throws SQLException;
 
   /** Deletes the expired rows of an outbox. */

@@ -87,10 +87,9 @@ record OutboxTable(
   }
 
   /**
-   * Makes the outbox accept binary payloads and any explicit topic, which is a topic that the event
-   * itself names. This method does nothing unless the current role has the privileges of the owner
-   * of the outbox's functions. If a relay has already registered its explicit topics for the
-   * outbox, that list stays unchanged.
+   * Makes the outbox accept binary payloads, and events that name their own topic. Any topic is allowed, unless a relay has already registered a list of allowed topics for the outbox. That list then stays unchanged.
+ *
+ * <p>This method does nothing if the current role lacks the privileges of the role that owns the outbox's functions.
    */
   void allowAllEvents(Session session, Duration timeout) throws SQLException {
     for (String sql :

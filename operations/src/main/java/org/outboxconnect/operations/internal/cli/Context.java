@@ -106,8 +106,7 @@ public final class Context implements AutoCloseable {
   }
 
   /**
-   * Returns the name of the outbox's database role for a purpose, such as {@code monitor} or {@code
-   * owner}, so that an error message can mention the role. If the name cannot be determined, this
+   * Returns the name of one of the outbox's database roles, for use in an error message. The argument selects the role by its purpose, such as {@code monitor} or {@code owner}. If the name cannot be determined, this
    * method returns a description such as "the outbox's monitor role".
    */
   public String role(String purpose) {

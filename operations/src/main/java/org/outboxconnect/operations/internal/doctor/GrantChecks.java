@@ -147,10 +147,7 @@ final class GrantChecks {
             // outbox_monitor, so the monitor's login needs that grant.
             continue;
           }
-          // The hint from outbox_report_grants contains a REVOKE statement, which is normally shown
-          // as the fix. If the statement revokes from PUBLIC, recommend outboxctl install instead,
-          // because the statement can be too long to show. After pg_restore --no-acl, PUBLIC may
-          // execute every function, so the statement would list them all.
+          // The hint from outbox_report_grants contains a REVOKE statement, which is normally shown as the fix. A statement that revokes from PUBLIC can be too long to show. For example, after pg_restore --no-acl, PUBLIC may execute every function, and the statement lists them all. So for a grant to PUBLIC, recommend outboxctl install instead.
           String fix =
               revoke.endsWith(" FROM PUBLIC CASCADE;")
                   ? "run `outboxctl install`"

@@ -20,10 +20,7 @@ final class Replication {
   private static final Duration MAX_WAIT = Duration.ofMinutes(5);
 
   /**
-   * Commits a transaction that changes no data. Its only purpose is to wait for the synchronous
-   * standbys. A commit waits only if its transaction has written WAL, so the transaction emits a
-   * logical decoding message. It then rolls back to a savepoint, so that no reader of a slot sees
-   * the message.
+   * A transaction that changes no data, and whose only purpose is that its commit waits for the synchronous standbys. A commit waits only if the transaction has written WAL, so this transaction emits a logical decoding message. The transaction undoes the message by rolling back to a savepoint, so that no reader of a slot sees the message.
    */
   private static final String EMPTY_COMMIT =
       """
@@ -34,8 +31,7 @@ final class Replication {
 
   /**
    * Thrown if a standby does not receive the WAL. Such a standby lacks the rows in which the spill
-   * has stored the events. The slot must therefore not advance past those events. If it did, a
-   * failover to that standby would leave the events neither in the slot nor in a table.
+   * has stored the events. The slot must therefore not advance past those events. If the slot advanced and that standby were then promoted, the new primary would have the events neither in its slot nor in a table.
    */
   static final class StandbyDown extends RuntimeException {
     private static final long serialVersionUID = 1;

@@ -94,9 +94,9 @@ public final class SampleProcessor {
   }
 
   /**
-   * Adds the WAL written since the previous sample to the total. Nothing is added if {@code broken}
-   * is true. That value means that the history was just discarded, because the earlier samples
-   * cannot be compared with this one. For example, the server may have been restored or replaced.
+   * Adds the WAL written since the previous sample to the total.
+ * @param now the end of the WAL in the current sample
+ * @param broken true if the history has just been discarded, for example because the server was restored or replaced. The previous sample then cannot be compared with the current one, so nothing is added.
    */
   private void count(Lsn now, boolean broken) {
     Lsn before = head;
@@ -117,9 +117,7 @@ public final class SampleProcessor {
   }
 
   /**
-   * Diagnoses an outbox. If this poll could not read the outbox's status, the status from an
-   * earlier poll is used. The result then keeps the diagnoses of that status, but reports no age of
-   * the oldest event.
+   * Diagnoses an outbox. If this poll could not read the outbox's status, {@code outbox} holds the status from an earlier poll. The result then has the diagnoses for that outdated status, but omits the age of the oldest unpublished event.
    */
   private OutboxStatus status(
       OutboxSample outbox, List<SlotAssessment> slots, ServerSample sample) {

@@ -13,7 +13,7 @@ import org.outboxconnect.spring.internal.ConsumerStates;
 import org.springframework.kafka.support.TopicPartitionOffset;
 
 /**
- * Finds pairs of listeners that share a Kafka group, or a consumer name in the inbox. Each listener
+ * Finds pairs of listeners that share a Kafka group or a consumer name. The <i>consumer name</i>, or inbox name, is the name under which the inbox stores the IDs of a listener's records. Each listener
  * of such a pair misses the records that the other has applied:
  *
  * <ul>
@@ -22,8 +22,7 @@ import org.springframework.kafka.support.TopicPartitionOffset;
  *       has applied it.
  * </ul>
  *
- * <p>A shared name is harmless unless the listeners also share a topic, because a record's ID in
- * the inbox depends on the record's topic.
+ * <p>Both problems arise only if the listeners also share a topic. A record's ID in the inbox depends on its topic, so records of different topics never count as duplicates of each other.
  */
 final class SharedNames {
   private static final Pattern FIXED_START = Pattern.compile("\\^?([\\w.-]*)(?![?*{])");
@@ -33,8 +32,7 @@ final class SharedNames {
   private SharedNames() {}
 
   /**
-   * Returns a message for each conflict between a listener method and another listener. The
-   * messages have no subject, because the caller puts the method's name in front of them.
+   * Returns a message for each conflict between a listener method and another listener. Each message begins with a verb, because the caller puts the method's name in front of it.
    */
   static List<String> of(
       IdempotentContainer own,

@@ -103,8 +103,7 @@ record ProducerChecks(ProducerHooks hooks, ConfigurableApplicationContext contex
 
   /**
    * Returns the reason why this producer's records cannot go through the outbox, or an empty result
-   * if they can. Records that go through the outbox are sent to Kafka by the relay instead of the
-   * producer. One possible reason is therefore a producer setting that the relay does not support.
+   * if they can. For example, the producer may have a setting that the relay does not support. Such a setting matters because the relay sends the records to Kafka in place of the producer.
    */
   static Optional<String> refusal(Connection producer, Consumer<Connection> furtherCheck) {
     try {
