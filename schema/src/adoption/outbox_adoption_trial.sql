@@ -1,15 +1,16 @@
--- Tests the triggers that outbox_adopt is about to create on an application's table, which forward the table's inserts to
--- an outbox. The function locks the table against writers, inserts a trial row, and rolls back. outbox_try_adoption calls
--- it. The candidates for the trial row come from outbox_adoption_trial_rows, which also explains with_history.
+-- Tests the triggers that outbox_adopt is about to create on an application's table. Those triggers forward the table's
+-- inserts to an outbox. The function locks the table against writers, inserts a trial row, and rolls back.
+-- outbox_try_adoption calls it. The candidates for the trial row come from outbox_adoption_trial_rows. If with_history is
+-- true, they include a row that is not waiting to be sent.
 --
--- A candidate is inserted three times:
+-- A candidate is inserted three times, each time with a different value of adoption.state:
 -- 1. Without the triggers (state NULL). If this already fails, the row proves nothing about the triggers, and the next
 --    candidate is tried.
 -- 2. With the triggers of an unfinished adoption (state "queueing"), which write the event to a queue.
 -- 3. With the triggers of a finished adoption (state "done"), which write the event to the outbox.
 --
--- An adoption can also "mark" each forwarded row, which means that it sets the table's own column for published rows. If
--- step 2 or 3 fails, the function does one of the following:
+-- An adoption can also "mark" each forwarded row, which means that it sets the column in which the application's table
+-- records that a row is published. If step 2 or 3 fails, the function does one of the following:
 -- - If the outbox has rejected the row's event as invalid, the function tries the next candidate.
 -- - Otherwise, if the adoption marks rows, the marking may have caused the failure. The function turns marking off and
 --   repeats the step. Marking stays off in the adoption that the function returns.
@@ -140,11 +141,11 @@ COMMENT ON FUNCTION outbox_adoption_trial_rows(outbox_adoptions, boolean) IS
 -- The statements run with the search_path of the session that called outbox_adopt, because the table's own triggers may
 -- rely on that path.
 --
--- The statements can be a DELETE followed by an INSERT of the same row. On a partitioned table, the adoption's trigger
--- could mistake these for an update, because an update that moves a row to another partition also fires DELETE and then
--- INSERT. To recognize such a move, the trigger notes each deleted row in the setting outbox.deleted_*, and reads that
--- setting at the INSERT. The trial row has to be forwarded as a new insert, so this function clears the setting after each
--- statement.
+-- After each statement, the function clears the setting outbox.deleted_*. The adoption's trigger uses that setting to
+-- recognize an update that moves a row to another partition. Such an update fires the trigger for DELETE and then for
+-- INSERT. The first call notes the row in the setting, and the second call finds the note and treats the insert as an
+-- update. A trial can also delete a row and insert it again, but the trial row has to be forwarded as a new insert.
+-- Clearing the setting keeps the trigger from mistaking the trial for a move.
 CREATE FUNCTION outbox_adoption_attempt(adoption outbox_adoptions, statements text[]) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

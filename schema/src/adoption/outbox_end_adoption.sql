@@ -95,9 +95,10 @@ COMMENT ON FUNCTION outbox_end_adoption(regclass, text) IS
 -- - In a replication slot. If the adoption has not yet read that slot (state "queueing"), the slot still has all the queued
 --   events. The function then only deletes them from the queue.
 -- - In the application's table. The previous relay can send an event only if the event's row still exists in that table,
---   and is not marked as published. The trigger has set that mark on the rows of held events. A trigger from before schema
---   version V13 has also set it on the rows of queued events. The function first removes these marks. For each row that
---   still exists, it then deletes the event from outbox_adoption_queue or outbox_adoption_held.
+--   and is not marked as published. The adoption's trigger may have marked a row without forwarding it: it marks the rows
+--   of held events, and a trigger from before schema version V13 also marks the rows of queued events. The function first
+--   removes these marks. For each row that still exists, it then deletes the event from outbox_adoption_queue or
+--   outbox_adoption_held.
 --
 -- If any of this work fails, the function only warns, and the events stay queued or held.
 CREATE FUNCTION outbox_adoption_hand_back(adoption outbox_adoptions) RETURNS void

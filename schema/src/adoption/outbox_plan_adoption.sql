@@ -7,15 +7,17 @@
 --
 -- These terms are used below:
 -- - The previous relay is the program that published the table before the adoption. A row is "waiting" if that relay would
---   send it.
--- - The marker is the column in which the table records that a row is published.
+--   send it. The operator can give an SQL condition for the waiting rows, which is stored in adoption.waiting.
+-- - The marker is the column in which the table records that a row is published. A row is "unmarked" if its marker is not
+--   set.
 -- - The list is the table outbox_adoption_rows. It holds the IDs of rows that count as forwarded.
 -- - adoption.backlog says where the existing unsent events are: in the "table" or in a "slot". It is "none" if no existing
 --   row is to be sent.
 -- - adoption.tracking says how forwarded rows are recognized: by their "marker", or by the "list". It is "none" if they
 --   cannot be recognized.
 -- - A gap (has_gap) means that the trigger was missing or disabled for a while, or that the table was replaced.
--- - An open question is a doubt about the table that the caller has to resolve, usually with another argument.
+-- - An open question is a doubt about the table that the operator has to resolve, usually by giving outbox_adopt a further
+--   argument.
 --
 -- The function takes these steps:
 -- 1. It sets adoption.state. A state of NULL tells outbox_adopt to start from the beginning, and to examine the existing
@@ -23,16 +25,18 @@
 --    examined again, for example after a gap.
 -- 2. It chooses the tracking.
 -- 3. It decides which waiting rows are to be treated as already sent, and stores an SQL condition for those rows in
---    adoption.presumed_sent. outbox_adopt later adds them to the list without sending them.
+--    adoption.presumed_sent. outbox_adopt later adds them to the list without sending them. For example, if the tracking is
+--    "list" and no existing row is to be sent, the condition matches every row.
 -- 4. It collects all open questions, and refuses the adoption with one error if there are any. Most questions come from the
 --    function outbox_adoption_findings. A call that only changes the mapping must not fail because of a question that was
---    already open before that call. For such a call, the only results of outbox_adoption_findings that count are those of
---    the rules "bypass" and "waiting-index".
--- 5. It may change the backlog of a new adoption from "none" to "table". With "none", a row without its marker could later
---    be either an old row that was skipped on purpose, or a row that the trigger has missed. But if the table has no unsent
---    row at the adoption, no row is skipped, and only the second explanation remains. The backlog "table" records that
---    fact. The function makes this change only if the tracking is "marker", and no other column seems to decide which rows
---    are waiting.
+--    already open before that call. Such a call therefore ignores the results of outbox_adoption_findings, with two
+--    exceptions: "bypass" (rows can be inserted without firing the trigger) and "waiting-index" (forwarded rows would stay
+--    in a unique index that is meant for unsent rows).
+-- 5. It changes the backlog of a new adoption from "none" to "table" if the table has no unsent row. The change sends
+--    nothing, but helps a later repair. Suppose that the repair finds an unmarked row. With the backlog "none", that could
+--    be an old row that the adoption skipped on purpose. With the backlog "table", no row was skipped, so the trigger must
+--    have missed the row. The function makes this change only if the tracking is "marker", and no other column seems to
+--    decide which rows are waiting.
 CREATE FUNCTION outbox_plan_adoption(INOUT adoption outbox_adoptions, slot text, publication text, send_unpublished boolean)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -132,8 +136,8 @@ COMMENT ON FUNCTION outbox_plan_adoption(outbox_adoptions, text, text, boolean) 
 
 -- Decides where the events are that the previous relay has not published. The previous relay is the program that published
 -- the table before the adoption. outbox_plan_adoption calls this function, which returns its decision in the adoption's
--- fields backlog, slot_name and publication_name. The function raises an error instead of guessing if a wrong guess could
--- send published events again, or skip an event.
+-- fields backlog, slot_name and publication_name. If the answer is unclear, and a wrong guess could skip an event or send a
+-- published event again, the function raises an error.
 --
 -- If the caller of outbox_adopt has named no slot, the backlog is "table", or "none" if send_unpublished is false. If the
 -- caller has named a slot, the backlog is "slot", and the function checks that this slot can be read. An adoption that

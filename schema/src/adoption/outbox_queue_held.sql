@@ -3,15 +3,16 @@
 -- adopts an application's table, which means that a trigger forwards the table's inserts to an outbox. Until an adoption
 -- has finished, its events wait in outbox_adoption_queue.
 --
--- If the trigger cannot forward a row, it stores a JSON copy of the row in outbox_adoption_held. That happens in two cases:
+-- If the trigger cannot forward a row, it stores a JSON copy of the row in outbox_adoption_held. There are two kinds of
+-- copy:
 -- - An inserted row does not fit the mapping from the table's columns to the fields of an event, for example because a
---   column was renamed. The copy keeps the columns that the table had at the time of the insert, even if they are changed
---   later. This function therefore reads the row from the adopted table, and uses the copy only if the row has been
---   deleted.
--- - An update has changed a row in such a way that the row describes a different event. The operator decides whether
+--   column was renamed. The table's columns may change again before this function runs. Such a change affects the row in
+--   the adopted table, but not the JSON copy. This function therefore reads the row from the adopted table, and uses the
+--   copy only if the row has been deleted.
+-- - An updated row describes a different event than before, or does not fit the mapping. The operator decides whether
 --   updates are sent, with the argument send_updates of outbox_adopt. If send_updates is true, this function queues the
---   updated row as a new event. If it is false, the function only deletes the copy. If the operator has not decided yet,
---   the copy stays in outbox_adoption_held.
+--   updated row as a new event. If send_updates is false, the function only deletes the copy. If the operator has not
+--   decided yet, the copy stays in outbox_adoption_held.
 CREATE FUNCTION outbox_queue_held(adoption outbox_adoptions) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

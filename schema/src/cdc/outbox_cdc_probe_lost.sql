@@ -1,10 +1,12 @@
 -- Records that a probe did not arrive through the slot, which means that the slot may have skipped events of this outbox
--- too. OutboxCdcSource calls it. "since" is text for the report, and describes the point from which rows may be missing.
+-- too. OutboxCdcSource calls it. "since" describes in words the point from which rows may be missing, and becomes part of
+-- the warning in step 1.
 --
--- 1. The function reports a possible gap in outbox_registry. If an earlier lost probe has already been reported, and no row
---    or probe has arrived since, the function keeps that earlier report, because it names the earlier start of the gap.
--- 2. It sets outbox_copying.read_from to the end of the WAL. That column is the LSN since which the slot has skipped
---    nothing. All safety copies before that LSN will therefore be restored as fallback rows.
+-- 1. The function reports a possible gap, by storing a warning in outbox_registry. Several probes can be lost in a row,
+--    without any row or probe arriving in between. The function then keeps the first report, because that report has the
+--    earlier start of the gap.
+-- 2. It sets outbox_copying.read_from to the end of the WAL. The slot is trusted to deliver only the events after
+--    read_from. The safety copies of all earlier events will therefore be restored as fallback rows.
 -- 3. It deletes the outbox's row in outbox_marks. Housekeeping uses that row to determine which RETAINED events the slot
 --    has seen. Without the row, every event that is not marked as published counts as missed.
 -- 4. It sets outbox_reads.lost_lsn, which makes writers store fallback rows until a later row or probe has arrived through

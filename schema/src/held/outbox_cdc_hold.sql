@@ -5,29 +5,35 @@
 -- An event reaches the relay in one of two ways. A "streamed" event comes through the slot, and has an LSN. A fallback row
 -- is read from the outbox table, and has no LSN. The same event can arrive in both ways.
 --
--- 1. The function reserves the places. "session" identifies the relay's current connection to the slot, and the relay has
---    registered it with outbox_cdc_held_begin. The call fails if another session has since registered for the slot.
+-- 1. The function reserves the places. "session" identifies the relay's current connection to the slot. The relay has
+--    registered that session with outbox_cdc_held_begin. The call fails if another session has since registered for the
+--    slot.
 -- 2. The function finds each event's outbox by the table name in the event. It uses default_outbox if that table has been
 --    renamed or dropped, or if the event is a logical decoding message that names no outbox.
--- 3. If an event is already stored, the function moves it to its new place at the end. This keeps the events in the order
---    of the slot. Suppose that event A is still in flight to Kafka when the later event B is stored, and that the relay
---    then restarts. The slot sends ("repeats") A and B again. If A has to be stored this time, it gets a place after B.
---    Moving B to the end puts B behind A again.
--- 4. Step 3 never moves a stored fallback row. The relay stores a fallback row only while no event is in flight to Kafka,
---    and does not receive that row again, so there is no order to restore. If an earlier session stored the fallback row,
---    step 3 does not move the preceding events of the same aggregate either, because they would end up behind that row.
--- 5. The function inserts the events that are not stored yet, except those that an operator has discarded. The table
---    outbox_held_discards lists the discarded events. The relay checks that table itself, but an operator can discard an
---    event between that check and this call. The function therefore checks again, for each event whose field
---    unless_discarded is true. Relays before 0.8.0 do not set that field, because they never check for discards, and must
---    be able to park a discarded event again.
+-- 3. If an event is already stored, the function moves it to its new place at the end, to keep the events in the order of
+--    the slot. Suppose that event A is still in flight to Kafka when the later event B is stored, and that the relay then
+--    restarts. The slot sends ("repeats") A and B again. If A has to be stored this time, it gets a place after B. Moving B
+--    to the end puts B behind A again.
+-- 4. The function inserts the events that are not stored yet, except those that an operator has discarded.
 --
--- Step 5 recognizes a discarded streamed event by its ID and LSN. A fallback row has no LSN, so the function uses the row's
--- "flag" instead. The flag is the entry in outbox_fallback that marks a row of the outbox as a fallback row. Discarding a
--- fallback row deletes its flag. If the event is listed as discarded, there are thus two cases:
+-- Step 3 has two exceptions:
+-- - A stored fallback row is never moved. The relay stores a fallback row only while no event is in flight to Kafka, and
+--   does not receive that row again, so there is no order to restore.
+-- - A streamed event is not moved if an earlier session has stored a fallback row of the same aggregate behind it. The
+--   fallback row keeps its place, so moving the streamed event would reverse the order of the two.
+--
+-- For step 4, the table outbox_held_discards lists the discarded events. The relay checks that table itself, but an
+-- operator can discard an event between that check and this call. The function therefore checks again, for each event whose
+-- field unless_discarded is true. Relays before 0.8.0 do not set that field. They never check for discards, and must be
+-- able to park a discarded event again.
+--
+-- An operator can also discard an event, and later ask to publish it after all, which is called a "replay". Step 4 must
+-- store the replayed event, although its ID is listed as discarded. For a streamed event, the function tells the original
+-- from the replay by the LSN. A fallback row has no LSN, so the function looks for the row's "flag" instead. The flag is
+-- the entry in outbox_fallback that marks a row of the outbox as a fallback row. A discard deletes the flag, and a replay
+-- creates a new one. For a fallback row that is listed as discarded, there are thus two cases:
 -- - The row has no flag. The relay must have read the row before the operator discarded it, so the event is not stored.
--- - The row has a flag again. After the discard, an operator has asked to publish the event with a replay, which has
---   created a new flag. The event is stored.
+-- - The row has a flag. The event has been replayed since the discard, so it is stored.
 CREATE FUNCTION outbox_cdc_hold(slot text, session uuid, events jsonb) RETURNS bigint
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

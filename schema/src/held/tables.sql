@@ -89,8 +89,8 @@ COMMENT ON COLUMN outbox_held.change IS
 --
 -- - relay_session identifies the relay's current session, which is one connection to the slot. Only that session may add
 --   held events.
--- - is_served is true if the connector that wrote the latest heartbeat sends ("releases") the held events. If it is false,
---   those events stay in outbox_held.
+-- - is_served is true if the slot's current connector sends ("releases") the held events. If it is false, those events stay
+--   in outbox_held. The current connector is the one that wrote the latest heartbeat.
 -- - last_place is the last sequence number that was assigned for outbox_held.place. session_place is the value that
 --   last_place had when the current session began.
 -- - operator_changes is incremented when an operator retries or discards events. The relay then reads its held events
@@ -109,17 +109,19 @@ COMMENT ON COLUMN outbox_held_slots.is_served IS
   'Whether the connector that wrote the latest heartbeat releases held events.';
 COMMENT ON COLUMN outbox_held_slots.session_place IS 'last_place when relay_session began.';
 
--- Remembers the events that an operator has discarded or corrected. The slot can deliver ("repeat") the original event
--- again, and the original can also be among the spilled events. The relay must then omit the original. For a corrected
--- event, the relay sends the corrected version in outbox_held instead.
+-- Lists the events that an operator has discarded or corrected, so that the relay does not publish their originals. An
+-- original can reach the relay again in two ways: the slot can deliver ("repeat") it, or it can be among the spilled
+-- events. The relay omits the original if it matches an entry in this table. For a corrected event, the relay sends the
+-- corrected version in outbox_held instead.
 --
--- An entry normally matches only the change with the same event ID and LSN. An operator can still have the event sent
--- later, with outboxctl replay. The replayed event has another LSN, so it does not match the entry, and is published.
---
--- A fallback row has no LSN, because the relay reads it from the outbox table. The slot may still deliver the insert of
--- that row, at an LSN below the event's outbox_held.stored_lsn. The entry for a fallback row therefore has stored_lsn in
--- its column lsn, and names the outbox in fallback_of. Such an entry matches every change of that outbox with the same
--- event ID and a lower LSN.
+-- There are two kinds of entry:
+-- - The entry for an event that came through the slot matches only the change with the same event ID and LSN. An operator
+--   can still have the event sent later, with the command outboxctl replay. The event then has another LSN, so it does not
+--   match the entry, and is published.
+-- - The entry for a fallback row names the outbox in fallback_of. The relay reads a fallback row from the outbox table, and
+--   so does not know its LSN. The slot may still deliver the insert of that row, at some LSN below the event's
+--   outbox_held.stored_lsn. The entry's column lsn therefore holds stored_lsn, and the entry matches every change of that
+--   outbox with the same event ID and a lower LSN.
 CREATE TABLE outbox_held_discards (
   slot_name text NOT NULL,
   lsn pg_lsn NOT NULL,

@@ -9,17 +9,18 @@
 -- switch a rule off, by dropping or replacing its placeholder.
 --
 -- The function takes these steps:
--- 1. It skips the checks if the row is only being marked as published. Housekeeping and polling relays mark a row with an
---    update that sets published_at to a time after the start of their transaction. That time alone is not enough to skip
---    the checks, because a writer could insert a row with such a time, and CDC would publish the unchecked row. So the
---    setting outbox.marking must be on as well, and the role must have the privilege to update published_at. An update that
+-- 1. It skips the checks if an update only "marks" the row as published. To mark a row, housekeeping and polling relays
+--    turn on the setting outbox.marking, and set published_at to a time after the start of their transaction. The function
+--    requires both of these signs, and also that the role has the privilege to update published_at. The time alone would
+--    prove nothing: a writer could insert a row with such a time, and CDC would publish the unchecked row. An update that
 --    resets published_at to NULL is checked as usual.
--- 2. It evaluates all eight rules. If the row violates a rule, the function looks for the rule's placeholder, and ignores
---    the violation if the placeholder is missing. There are two exceptions, in which a missing placeholder does not prove
---    that the owner has switched the rule off. One is that a placeholder has been renamed. The other is that the
---    transaction's snapshot is from before the merge. In both cases, the rule still applies.
--- 3. It raises the error for the violated rule, unless "outbox" is 0. The worker of a logical replication subscription
---    passes 0 instead of a table's OID. That worker's rows are accepted, because the publishing database has checked them.
+-- 2. It evaluates all eight rules. If the row violates a rule, the function looks for the rule's placeholder. A missing
+--    placeholder normally means that the owner has switched the rule off, so the function ignores the violation. In two
+--    cases, however, the rule applies even though its placeholder is not found. In the first case, the table has a
+--    placeholder that has been renamed, and that may belong to this rule. In the second case, the transaction's snapshot is
+--    from before the merge, and so shows no placeholders at all.
+-- 3. It raises the error for the violated rule, unless "outbox" is 0. The row's tableoid is 0 when the worker of a logical
+--    replication subscription writes the row. Such a row is accepted, because the publishing database has checked it.
 CREATE FUNCTION outbox_check_event(
   outbox oid, aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb, published_at timestamptz)
 RETURNS boolean

@@ -6,12 +6,14 @@
 --
 -- 1. The first branch (with_copies) also stores a safety copy of each event. Before these statements, the write function
 --    checks the slots and decides whether copies are needed. It stores that decision in the PostgreSQL setting that
---    copy_setting names, and the branch runs if that setting is true. The branch is omitted if the outbox never stores
---    copies. Its text therefore ends in ELS, which turns the IF of the second branch into ELSIF.
+--    copy_setting names, and the branch runs if that setting is true.
 -- 2. The second branch runs under SERIALIZABLE, and deletes the rows by ctid. Deleting by ID would take a predicate lock on
 --    a page of the primary key's index, which makes concurrent writers fail with serialization errors.
 -- 3. The third branch runs at the other isolation levels, and deletes the rows by ID. A delete through the index lets
 --    PostgreSQL prune the dead rows from the table's page, so that the next insert can reuse the space.
+--
+-- The first branch is omitted if the outbox never stores copies, so the text of the second branch begins with IF. When the
+-- first branch is present, its text ends in the letters ELS, which join that IF to form ELSIF.
 --
 -- A user's trigger or rule on the table can skip or change a row. After the IF, the statements therefore check that one row
 -- was deleted for each event, and fail otherwise.
@@ -21,9 +23,10 @@
 -- - It uses three plain statements, because they cost less than one WITH query.
 -- - Its variables are qualified with the block's label, "inserted", so that they cannot be confused with columns that a
 --   user has added to the table.
--- - It reads the copy's LSN in the RETURNING clause of the INSERT, before any AFTER trigger on the table runs. Such a
---   trigger can write a second event. If the LSN were read after the trigger, the second event's copy could have the lower
---   LSN. Copies are restored in the order of their LSNs, so the two events would then be restored in the wrong order.
+-- - It reads the LSN for the safety copy in the RETURNING clause of the INSERT, before any AFTER trigger on the table runs.
+--   This matters because copies are restored in the order of their LSNs. Suppose that the insert of event A fires a trigger
+--   that writes event B. If A's LSN were read after the trigger, it could be higher than B's, and B would be restored
+--   before A.
 --
 -- The generated write function turns sequential scans off, because the planner would otherwise choose a sequential scan to
 -- delete from a table that it considers empty. See

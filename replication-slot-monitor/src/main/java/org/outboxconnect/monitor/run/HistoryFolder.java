@@ -61,7 +61,7 @@ final class HistoryFolder implements AutoCloseable {
    * Tests that the directory can be created and written, like {@link #at}, but leaves nothing
    * behind. It takes no lock, so another monitor may be using the directory.
    *
-   * @throws StartException if it can't be written
+   * @throws StartException if the directory cannot be created or written
    */
   static void check(Path folder) {
     List<Path> made = new ArrayList<>();

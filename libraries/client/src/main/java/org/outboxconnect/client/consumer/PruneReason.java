@@ -50,9 +50,9 @@ public record PruneReason(Kind kind, String consumer, String topic, String probl
     /**
      * Some records after the group's committed offset are so old that their inbox rows could be
      * pruned. The consumer may have applied those records, and crashed before it committed their
-     * offsets. Kafka would then redeliver the records. The pruner also reports this reason if only
-     * a Kafka transaction marker at the end of the topic follows the committed offset. Let the
-     * consumer catch up.
+     * offsets. Kafka would then redeliver the records. Let the consumer catch up.
+     *
+     * <p>The pruner also reports this reason if the group has read every record, but has not committed the offset after a Kafka transaction marker at the end of the topic.
      */
     GROUP_BEHIND,
 

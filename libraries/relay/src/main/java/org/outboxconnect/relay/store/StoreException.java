@@ -12,14 +12,14 @@ public final class StoreException extends Exception {
 
   /** Classifies a failure by what the relay needs in order to continue. */
   public enum Kind {
-    /** The failure passes with time, as after a restart of the database. */
+    /** The failure ends by itself. For example, the database is restarting. */
     TRANSIENT,
     /**
      * The outbox is not usable, for example because its table or a privilege is missing. A
      * migration that is running may fix that.
      */
     UNUSABLE,
-    /** The failure needs an operator, as a wrong password does. */
+    /** An operator has to fix the cause, such as a wrong password. */
     PERMANENT
   }
 

@@ -44,10 +44,9 @@ public final class WidePublications {
   }
 
   /**
-   * Returns the warning to show before the missing migrations are applied, if they create a table
-   * that a publication would include.
+   * Returns a warning if the migrations that the schema still lacks would create a table that a publication includes. The caller shows the warning before it applies those migrations.
    *
-   * @param installed the version that the schema has; 0 for none
+   * @param installed the version of {@code part} that is installed in the schema; 0 if it is not installed
    */
   public static Optional<String> warning(
       Connection connection, SchemaPart part, String schema, int installed) throws SQLException {

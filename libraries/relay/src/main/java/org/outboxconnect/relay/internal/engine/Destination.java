@@ -37,8 +37,7 @@ public final class Destination {
   }
 
   /**
-   * Whether a declared destination includes a Kafka cluster. The cluster is missing in the
-   * destination of a Connect task, and in that of an embedded relay that is not connected to Kafka.
+   * Whether a declared destination includes a Kafka cluster. A Connect task never declares its cluster. An embedded relay declares its cluster only after it has connected to Kafka.
    */
   public static boolean hasCluster(int destination) {
     return (destination & CLUSTER) != 0;
