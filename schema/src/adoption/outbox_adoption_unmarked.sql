@@ -3,10 +3,12 @@
 -- outbox_adopt uses this function when it finds that marking is unsafe or fails. The function only returns the changed
 -- settings, and does not store them.
 --
--- The setting "tracking" says how the adoption records its forwarded rows. Its new value depends on the setting "backlog",
--- which says where the unsent events were when the table was adopted:
--- - If they were in the table (backlog = 'table'), the adoption lists the forwarded rows in outbox_adoption_rows.
--- - If the backlog is 'slot' or 'none', the adoption keeps no record of the forwarded rows.
+-- The function changes the setting "tracking", which specifies how the adoption records the rows that it has forwarded. The
+-- new value depends on the setting "backlog", which specifies where the unsent events were when the table was adopted:
+-- - If the unsent events were in the table (backlog = 'table'), tracking becomes 'list'. The adoption then lists the
+--   forwarded rows in outbox_adoption_rows.
+-- - If they were in a slot ('slot'), or no existing row was to be sent ('none'), tracking becomes 'none'. The adoption then
+--   keeps no record of the forwarded rows.
 CREATE FUNCTION outbox_adoption_unmarked(INOUT adoption outbox_adoptions, reason text)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,21 +1,23 @@
 -- Moves the starting point of a shard's search for fallback rows past the rows that have been delivered.
 -- outbox_advance_bookmarks and outbox_polling_register call this function.
 --
--- Each fallback row is marked by a "flag", which is a row of outbox_fallback that holds an LSN. The flag is deleted after
--- the delivery. The search for a shard's flags starts at a stored LSN, the shard's "bookmark".
+-- Each fallback row has a "flag", which is a row of outbox_fallback that holds an LSN. The flag is deleted after the
+-- fallback row has been delivered. The search for a shard's flags starts at a stored LSN, the shard's "bookmark".
 --
 -- The search would miss a flag below the bookmark, so the bookmark must not pass a flag that a writer has yet to commit. An
--- LSN is called "settled" if no writer can still commit a flag below it. A lock shows when that is true: a writer locks
--- outbox_fallback before it reads the LSN for its flag, and keeps the lock until its commit is visible.
+-- LSN is called "settled" if no writer can still commit a flag below it. The function recognizes a settled LSN by the locks
+-- on outbox_fallback. A writer takes a RowExclusiveLock on that table before it reads the LSN for its flag, and keeps the
+-- lock until its commit is visible.
 --
 -- The function takes these steps:
--- 1. It reads the end of the WAL, and then checks whether another transaction has the writers' lock. If none has, every
---    flag below that end of the WAL is visible to the next statement, so that LSN is settled. Otherwise, the function uses
---    the settled LSN that an earlier call has stored.
+-- 1. It reads the LSN of the end of the WAL, and then checks whether another transaction holds a RowExclusiveLock on
+--    outbox_fallback. If none does, every flag below that LSN is visible to the next statement, so the LSN is settled.
+--    Otherwise, the function uses the settled LSN that an earlier call has stored.
 -- 2. It finds the shard's first remaining flag.
--- 3. It returns without writing if no flag has been added since an earlier call stored its settled LSN. The function
---    concludes this if the bookmark is already at that stored LSN, and no shard has a flag at or after the bookmark.
--- 4. It stores the settled LSN, and moves the bookmark to the first flag or to the settled LSN, whichever is lower.
+-- 3. It checks whether the bookmark is already at the settled LSN of the earlier call, and whether any shard has a flag at
+--    or after the bookmark. If the bookmark is at that LSN and there is no such flag, no flag has been added since the
+--    earlier call. The function then returns without writing.
+-- 4. It stores the settled LSN from step 1, and moves the bookmark to the first flag or to that LSN, whichever is lower.
 --
 -- The function does nothing if outbox_fallback is small enough to be read cheaply from the beginning. It also does nothing
 -- unless the isolation level is READ COMMITTED, because step 2 needs a snapshot that is taken after step 1.

@@ -2,19 +2,22 @@
 -- deletes one batch of copies whose events are delivered, and returns the two numbers. OutboxCdcSource, outboxctl spill and
 -- outbox_beat call it. max_rows limits each batch, for each outbox.
 --
+-- Each copy has the LSN at which it was written. The function compares that LSN with two others:
+-- - The slot's restart_lsn. A transaction that wrote before restart_lsn has committed before the slot's
+--   confirmed_flush_lsn, so the slot has passed that transaction's events.
+-- - outbox_copying.read_from, the LSN since which the slot has skipped no WAL. If the slot has passed an event that was
+--   written at or after read_from, the event is delivered. An earlier event may have been skipped instead.
+--
 -- The function takes these steps:
 -- 1. It turns the copies of the lost events into fallback rows (see outbox_restore_copies).
--- 2. It deletes the copies whose LSN is below the slot's restart_lsn. A transaction that wrote before restart_lsn has
---    committed before confirmed_flush_lsn, so the events of those copies are delivered. The exception is the copies below
---    outbox_copying.read_from, the LSN since which the slot has skipped no WAL. The slot may have skipped their events, so
---    this step keeps them.
--- 3. If the table outbox_copies is large, the function stores the LSN that step 2 has reached in outbox_bookmarks. The next
+-- 2. It deletes the copies from read_from up to restart_lsn, because their events are delivered.
+-- 3. If the table outbox_copies is large, the function stores in outbox_bookmarks the LSN that step 2 has reached. The next
 --    call starts at that LSN, so that it does not have to step over the deleted rows.
 --
--- Step 2 must not trust a slot that has been recreated, because such a slot has moved without delivering the events. The
--- function therefore reads the slot's position first. In its next statement, it reads outbox_slots.relay_lsn, the highest
--- LSN that the relay has confirmed. When the two are read in this order, a recreated slot is always found to be ahead of
--- relay_lsn. If the slot is ahead, step 2 deletes nothing.
+-- If the slot has been recreated, its position has advanced without any delivery, so step 2 must delete nothing. The
+-- function recognizes a recreated slot because its confirmed_flush_lsn is ahead of outbox_slots.relay_lsn, the highest LSN
+-- that the relay has confirmed. It reads the slot's LSNs first, and compares them with relay_lsn in the next statement.
+-- This order ensures that the comparison checks the very LSNs that step 2 uses.
 CREATE FUNCTION outbox_cdc_settle_copies(slot text, max_rows integer, OUT restored bigint, OUT deleted bigint)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off

@@ -2,12 +2,12 @@
 -- the slot. The script recovery/retire_slot.sql calls this function first, so that writers leave their new events in the
 -- outbox tables. The function takes these steps:
 --
--- 1. It fails if the slot cannot be read, because the slot then has to be repaired first.
--- 2. It checks whether events may already have been lost. That is the case if the slot is missing, or if the slot was
---    recreated or advanced past WAL that the connector had not read. Retiring the slot removes the evidence of such a loss,
---    so the function records a possible gap at this point.
--- 3. It sets outbox_registry.retired_after for each outbox of the slot. The value is the last one that the sequence of the
---    outbox's column "position" has handed out, and so marks where the retirement began.
+-- 1. It fails if the slot needs a repair before it can be read, for example because it is invalidated or undecodable.
+-- 2. It records a possible gap if events may already have been lost. That is the case if the slot is missing, or if the
+--    slot was recreated or advanced past WAL that the connector had not read. The gap must be recorded at this point,
+--    because retiring the slot removes the evidence of such a loss.
+-- 3. It sets outbox_registry.retired_after for each outbox of the slot. The value is the last "position" that the outbox's
+--    sequence has assigned, so it marks where the retirement began.
 -- 4. It regenerates the write functions of those outboxes. While retired_after is set, the write functions leave every
 --    event in the outbox table.
 CREATE FUNCTION outbox_begin_retirement(slot text, publication text) RETURNS void

@@ -1,12 +1,13 @@
 -- Records a possible gap for a slot that contains undecodable changes. Up to PostgreSQL 17, decoding fails at a change that
--- was written while the slot's publication did not exist. The script recovery/repair_slot.sql skips such changes, and calls
--- this function before it does so.
+-- was written while the slot's publication did not exist. The script recovery/repair_slot.sql calls this function, and then
+-- skips such changes.
 --
--- The function also discards two pieces of stored state, which are wrong once the script has moved the slot:
--- - It clears outbox_slots.relay_lsn, the highest LSN that the relay has confirmed to the slot. The script moves the slot
---   without the relay, so the slot's position would not match that LSN.
--- - It deletes the rows of the slot's outboxes from outbox_marks. With those rows, outbox_mark_published treats an event as
---   published once the slot has passed the event's commit. That conclusion is wrong for a skipped event.
+-- The function also discards two pieces of stored state, which would be wrong once the script has advanced the slot:
+-- - It clears outbox_slots.relay_lsn, the highest LSN that the relay has confirmed to the slot. The script advances the
+--   slot without the relay, so the slot's position would not match that LSN.
+-- - It deletes the entries of the slot's outboxes from outbox_marks. While an outbox has such an entry, the housekeeping
+--   function outbox_mark_published marks an event as published once the slot has passed the event's commit. It would then
+--   also mark the skipped events, which were never published.
 CREATE FUNCTION outbox_note_undecodable(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

@@ -1,21 +1,22 @@
 -- Sends up to "batch" unpublished rows of an outbox through the slot again, and returns their number. It deletes and
--- reinserts the rows, with the same IDs, so that the slot sees new inserts. outboxctl recover and the script
+-- reinserts the rows, with the same IDs, so that the slot delivers them as new inserts. outboxctl recover and the script
 -- recovery/resend.sql call it repeatedly, until it returns 0.
 --
--- If keep_rows is true, the rows stay in the table, as RETAINED events do, and only rows that the slot has not seen are
--- sent. The outbox's entry in the table outbox_marks tells which rows those are. If keep_rows is false, all unpublished
--- rows are sent and then deleted, as TRANSIENT events are.
+-- If keep_rows is false, all unpublished rows are sent and then deleted, as TRANSIENT events are. If keep_rows is true, the
+-- rows stay in the table, as RETAINED events do, and only the rows up to the outbox's "baseline" are sent. The baseline is
+-- a value of the column "position", and is stored in the table outbox_marks. The rows above the baseline have already
+-- reached the slot.
 --
 -- The function takes these steps:
--- 1. It fails if keep_rows is false and a polling relay needs the rows. It also fails if recovery/retire_slot.sql has taken
---    the slot out of use.
--- 2. If the outbox has a polling relay, the function fails unless a slot works. Step 4 would fail in that case too, but
---    with a hint that tells the operator to create a slot. That hint would be misleading, because no relay would read the
---    slot.
--- 3. It deletes the outbox's entry in outbox_marks if that entry is out of date.
+-- 1. It fails if keep_rows is false although a polling relay needs the rows to stay in the table. It also fails if
+--    recovery/retire_slot.sql has taken the slot out of use.
+-- 2. It fails if the outbox has a polling relay and no working slot. Without this check, step 4 would fail, with a hint
+--    that tells the operator to create a slot. That hint would be misleading, because a polling relay does not read a slot.
+-- 3. It deletes the outbox's entry in outbox_marks if a row above the baseline may not have reached the slot after all (see
+--    outbox_discard_stale_marks).
 -- 4. It calls outbox_resend_rows, which sends the rows.
--- 5. After the last batch, it deletes the obsolete entries of outbox_fallback, the table that lists the fallback rows. It
---    skips this step if the caller may not execute outbox_prune_flags, which deletes those entries.
+-- 5. After the last batch, it calls outbox_prune_flags, if the caller may execute that function. outbox_prune_flags deletes
+--    the obsolete entries of outbox_fallback, the table that lists the fallback rows.
 CREATE FUNCTION outbox_resend(
   keep_rows boolean, batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox',
   slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL) RETURNS integer
@@ -70,11 +71,13 @@ COMMENT ON FUNCTION outbox_resend(boolean, integer, regclass, name, name, intege
 -- function if keep_rows is true.
 --
 -- Each outbox row gets a "position" from the outbox's sequence. The table outbox_marks stores one position as the outbox's
--- baseline. The slot has seen every row above the baseline, so only the rows up to the baseline are resent. A resent row is
--- reinserted, and so gets a new position. That position must be above the baseline, or the row would be resent again.
+-- baseline. Every row above the baseline has reached the slot, so only the rows up to the baseline are resent. A resent row
+-- is reinserted, and so gets a new position from the sequence. If the sequence is too low, the new position is not above
+-- the baseline, and the next batch would resend the row again.
 --
--- The function therefore handles two cases in which the sequence is too low:
--- - An unpublished row has a position above the sequence's last value. The function fails.
+-- The function handles two cases in which the sequence is too low:
+-- - An unpublished row has a position above the sequence's last value. The function fails, with a hint on how to advance
+--   the sequence.
 -- - No such row exists, but the baseline is above the sequence's last value. This means that the sequence was restarted
 --   after the baseline was recorded. The function lowers the baseline to the sequence's last value.
 CREATE FUNCTION outbox_require_sequence_ahead(outbox regclass) RETURNS void
@@ -101,17 +104,18 @@ $function$;
 COMMENT ON FUNCTION outbox_require_sequence_ahead(regclass) IS 'Private: part of outbox_resend.';
 
 -- Sends a batch of unpublished rows through the slot by deleting and reinserting them, and returns their number.
--- outbox_resend calls it, and describes the arguments. There is no default for keep_rows, so that nobody deletes a history
--- of RETAINED events by accident. The function fails unless the slot works. It skips the events that the relay has stored
--- in outbox_held.
+-- outbox_resend calls this function, and the comment on outbox_resend describes the arguments. There is no default for
+-- keep_rows, so that nobody deletes a history of RETAINED events by accident. The function fails unless the slot works. It
+-- skips the events that the relay has stored in outbox_held.
 --
 -- The function takes these steps:
 -- 1. If keep_rows is true, it reads the outbox's baseline from outbox_marks. The slot delivers the rows whose position is
---    above the baseline, so only the rows up to the baseline are resent. The function locks that entry of outbox_marks. The
---    lock also blocks outbox_mark_published, the housekeeping function that marks delivered rows as published.
+--    above the baseline, so only the rows up to the baseline are resent. The function locks the outbox's entry in
+--    outbox_marks. The lock also blocks outbox_mark_published, the housekeeping function that marks delivered rows as
+--    published.
 -- 2. It deletes and reinserts the rows in one statement. A row must be deleted before it is reinserted, or its ID would be
---    in the table twice. The ORDER BY of the INSERT ensures that. The INSERT reads the deleted rows from the CTE "kept",
---    and has to sort all of them before it can insert the first one.
+--    in the table twice. The INSERT reads the deleted rows from the CTE "kept". Its ORDER BY makes it read all of them
+--    before it inserts the first one, so the DELETE has finished by then.
 -- 3. If keep_rows is false, it deletes the reinserted rows at once. In this case, step 2 has inserted the rows with
 --    published_at already set, as outbox_write does for a TRANSIENT event.
 -- 4. It checks the slot a second time, because resending large rows takes a while, and the slot may have been lost in the

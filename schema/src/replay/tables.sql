@@ -1,12 +1,12 @@
--- Lists the running and the ended replays. A replay publishes retained events again. outbox_replay_start inserts the row,
--- and outbox_replay_step and outbox_replay_cancel update it.
+-- Lists the running and the ended replays. A replay republishes events that are still in the outbox table.
+-- outbox_replay_start inserts the row of a replay, and outbox_replay_step and outbox_replay_cancel update it.
 --
 -- - "id" is sent with each replayed event, in the record header outboxReplayId.
--- - "for_consumer" names the one consumer that is to apply the events again, or is NULL. The inboxes of other consumers
---   skip a replayed event as a duplicate.
--- - "events" is the number of events that were queued, and "sent" is the number that have been handed to the relay. If
---   "sent" is lower in a completed replay, the remaining events were deleted from the outbox before the replay reached
---   them.
+-- - "for_consumer" names the one consumer that is to apply the events again. The inboxes of other consumers skip a replayed
+--   event as a duplicate. If the column is NULL, no consumer is exempt from that check for duplicates.
+-- - "events" is the number of events that were selected for the replay, and "sent" is the number that have been handed to
+--   the relay. If "sent" is lower in a completed replay, the remaining events were deleted from the outbox before the
+--   replay reached them.
 -- - "rate" is the limit in events per second that outboxctl uses when it resumes an interrupted replay.
 CREATE TABLE outbox_replays (
   id           uuid        NOT NULL,

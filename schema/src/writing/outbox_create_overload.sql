@@ -7,9 +7,10 @@
 -- - arguments lists the expressions that the new overload passes to the existing one.
 -- - purpose becomes the COMMENT of the new overload.
 --
--- The function does nothing if the overload with wrapped_types is missing or was not generated. The source of a generated
--- function begins with the line in the constant made_here. The function also does nothing if the new overload has already
--- been created. That overload only forwards the call, so it never has to be replaced.
+-- The function does nothing if the overload with wrapped_types is missing, or is not one of our generated functions. It
+-- recognizes a generated function by its source, which begins with the line in the constant made_here. The function also
+-- does nothing if the new overload has already been created. That overload only forwards the call, so it never has to be
+-- replaced.
 CREATE FUNCTION outbox_create_overload(
   outbox regclass, mode text, wrapped_types text, parameters text, types text, arguments text, purpose text) RETURNS void
 LANGUAGE plpgsql VOLATILE

@@ -12,14 +12,15 @@
 --
 -- 1. Fail if the schema has a function with this name that is not ours, even if it has other argument types. PostgreSQL
 --    would call that function in place of ours whenever it fits a caller's arguments better. Also fail if our function
---    belongs to a role other than the table's owner, because CREATE OR REPLACE would not change the function's owner.
+--    belongs to a role other than the table's owner. A write function runs with its owner's privileges, and CREATE OR
+--    REPLACE would not change that owner.
 -- 2. Build the signature and the body. The parameters of the row form have the names of the table's columns, so callers can
 --    pass them by name. <table>_emit also depends on these names: its body contains copies of the table's constraint
 --    conditions, and the column names in those conditions then refer to the parameters.
 -- 3. Return if the existing function would not change. This avoids needless DDL, because a relay also runs this code, and a
 --    PostgreSQL event trigger may refuse DDL from the relay's role.
--- 4. Create or replace the function. An existing function keeps its privileges. A new function is given to the table's
---    owner, and PUBLIC may not call it.
+-- 4. Create or replace the function. An existing function keeps its privileges. A new function gets the same owner as the
+--    table, and PUBLIC may not call it.
 CREATE FUNCTION outbox_create_writer(
   entry outbox_registry, suffix text, is_row_form boolean, element_type regtype, settings text, statements text, purpose text
 ) RETURNS void

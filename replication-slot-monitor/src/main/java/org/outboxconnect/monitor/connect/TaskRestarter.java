@@ -20,7 +20,7 @@ import org.outboxconnect.monitor.sample.Reading;
  * consecutive attempts.
  *
  * <p>A task is never restarted if its slot is lost, missing or ahead of the connector's offsets.
- * After a restart, the task would resume at a later LSN and silently skip events. The task is left
+ * If such a task were restarted, it would resume at a later LSN and silently skip events. The task is left
  * failed instead, so that operators can see the problem.
  *
  * <p>Not thread-safe, except for {@link #restarts}.
@@ -51,10 +51,10 @@ final class TaskRestarter {
   }
 
   /**
-   * Restarts those failed tasks of a connector whose backoff has passed.
+   * Restarts each failed task of a connector, provided that the task's backoff has elapsed.
    *
    * @param sample the state of the connector and its tasks at the latest poll
-   * @param objection why none of its tasks may be restarted; empty if they may
+   * @param objection the reason why the connector's tasks must not be restarted; empty if restarts are allowed
    * @param now the current time by the monitor's clock
    */
   void consider(ConnectSample sample, Optional<String> objection, Instant now) {

@@ -16,10 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param type its OpenMetrics type, such as gauge or counter
  * @param unit its unit; null if it has none
  * @param help its help text, a sentence without a full stop
- * @param labels the names of its labels. A state set is a metric with one series for each possible
- *     state. Its labels include the label that holds the state.
- * @param lasting whether its series keep their last value while no recent poll of the monitored
- *     server has succeeded. If false, the series are omitted during that time.
+ * @param labels the names of its labels. The OpenMetrics type "state set" has one series for each possible state. For that type, the list includes the label that holds the state.
+ * @param lasting whether the family's series are still exported, with their last values, when the recent polls of the monitored server have failed. If false, the series are omitted until a poll succeeds.
  */
 record Family(
     String name,

@@ -225,7 +225,7 @@ public final class CdcConfig {
 
   /**
    * Returns the JDBC driver's properties, from the keys {@code database.*} and {@code driver.*}.
-   * Debezium passes both prefixes to the driver, so the connector's own connection does too.
+   * Debezium passes the keys with either prefix to the driver, so the connector does the same for its own connection.
    */
   public Properties driverProperties() {
     Properties properties = new Properties();
@@ -290,11 +290,9 @@ public final class CdcConfig {
   }
 
   /**
-   * The maximum number of records in a batch. This limit, {@link #batchBytes} and {@link #idleWait}
-   * apply only to two ways of reading the slot. One is the direct reader ({@code reader=direct}),
-   * which decodes the WAL without Debezium. The other is the fast path ({@code fast.path.enabled}),
-   * which speeds Debezium up by using its internals. With either of them, the task does not wait
-   * for a batch to fill. It hands the batch to Connect as soon as the replication socket has no
+   * The maximum number of records in a batch.
+ *
+ * <p>This method, {@link #batchBytes} and {@link #idleWait} apply only if the task uses the direct reader or the fast path. The direct reader ({@code reader=direct}) decodes the WAL without Debezium. The fast path ({@code fast.path.enabled}) speeds Debezium up by using its internals. With either of them, the task does not wait for a batch to fill. It hands the batch to Connect as soon as the replication socket has no
    * more data.
    */
   public int batchRecords() {
@@ -314,11 +312,9 @@ public final class CdcConfig {
   /**
    * Returns how old the relay's acknowledged time can become while the relay is healthy. The
    * acknowledged time is the commit time up to which Kafka has acknowledged every record, and each
-   * heartbeat stores it in the database. By default, writers store no safety copies until the
-   * acknowledged time is older than this.
+   * heartbeat stores it in the database. By default, writers store no safety copies until the acknowledged time is older than the returned age.
    *
-   * <p>Even a healthy relay lets the acknowledged time become two heartbeat intervals old, so the
-   * result includes two intervals. Suppose that the relay writes heartbeat A. The relay reads A
+   * <p>The result is two heartbeat intervals plus 5 seconds, because the acknowledged time becomes two intervals old even if the relay is healthy. Suppose that the relay writes heartbeat A. The relay reads A
    * back from the slot, and Kafka acknowledges the records up to A. One interval after A, heartbeat
    * B stores A's commit time as the acknowledged time. That value stays in the database for a
    * second interval, until heartbeat C replaces it.

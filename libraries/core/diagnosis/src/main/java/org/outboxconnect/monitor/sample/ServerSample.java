@@ -17,9 +17,9 @@ import org.outboxconnect.internal.standby.StandbyCopy;
  * @param takenAt the time of the poll, by the monitor's clock
  * @param postgres PostgreSQL's version and WAL position; null for any other database
  * @param slots the server's slots, except temporary slots
- * @param around the server's state apart from its slots
- * @param outboxes the watched outboxes of the database that the monitor is connected to
- * @param connectors connectors by the name of their slot
+ * @param around the rest of the server's state, such as its settings and its open transactions
+ * @param outboxes the outboxes that the monitor watches in the database to which it is connected
+ * @param connectors the state of each connector in Kafka Connect, by the name of the connector's slot
  * @param discovery what the database reports about its outboxes and inboxes
  */
 public record ServerSample(

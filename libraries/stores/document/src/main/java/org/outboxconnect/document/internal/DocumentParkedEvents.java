@@ -16,8 +16,7 @@ import org.outboxconnect.storeadmin.ParkedEvents;
 import org.outboxconnect.storeadmin.PendingEvents;
 
 /**
- * Administers the parked events of an outbox that wait for an operator. Each of them has an
- * <i>entry</i> ({@link ParkedEntry}), which records that the event is parked, and why.
+ * Administers the parked events of an outbox in a document store. This class covers only the events that wait for an operator to retry or discard them. Each parked event has an <i>entry</i> ({@link ParkedEntry}), which records that the event is parked, and why.
  */
 record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
 
@@ -97,10 +96,9 @@ record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
   }
 
   /**
-   * Releases parked events, so that the relay retries them. The changed entries are stored together
-   * with the {@link SharedState}, which is the state that all relays of the outbox share. That
-   * write is a compare-and-swap. If an entry has changed since it was read, the write fails and is
-   * attempted again. Each attempt therefore reads the entries afresh.
+   * Marks the entries of parked events as released, so that the relay retries the events.
+ *
+ * <p>All relays of the outbox share one record, the {@link SharedState}. The changed entries are stored together with that record, in one compare-and-swap. If another process has changed an entry in the meantime, the compare-and-swap fails, and {@link SharedState#update} tries again. Each attempt reads the entries afresh, so that it does not overwrite the other process's change.
    */
   @Override
   public void release(List<String> ids) {

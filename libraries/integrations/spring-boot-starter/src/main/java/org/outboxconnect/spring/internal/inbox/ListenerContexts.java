@@ -14,9 +14,7 @@ import org.outboxconnect.spring.internal.migrations.Migrations;
 import org.springframework.beans.factory.BeanFactory;
 
 /**
- * Sets up what must be in place before a listener's transaction begins: the application's {@code
- * MessageContext} beans, and the listener's own transaction attributes. A message context sets
- * thread state for one message, such as the current tenant.
+ * Prepares the consumer's thread for the transaction in which a listener processes a message. Before that transaction begins, the application's {@code MessageContext} beans must be opened. Such a context sets thread state, such as the current tenant, for one message. The attributes of the listener's {@code @Transactional} must also be selected, because the starter begins the transaction with those attributes.
  */
 final class ListenerContexts {
 
@@ -32,7 +30,7 @@ final class ListenerContexts {
   }
 
   /**
-   * Checks the transaction managers that a consumer's listeners name. If a manager uses a database
+   * Checks the transaction managers that a consumer's listeners specify in {@code @Transactional}. If a manager uses a database
    * other than the application's primary database, this method also installs an inbox in that
    * database.
    */
