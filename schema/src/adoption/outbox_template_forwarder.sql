@@ -4,10 +4,12 @@
 -- Terms in this file:
 -- - The "previous relay" is the program that published the table before the adoption.
 -- - A row is "waiting" if the previous relay would send it.
--- - An adoption can record in two ways that it has forwarded a row. It "marks" the row by setting the table's own column
---   for published rows, or it "lists" the row in outbox_adoption_rows.
+-- - An adoption is "unfinished" until outbox_adopt has moved the events of the table's existing rows to the outbox. In the
+--   meantime, events are collected in the table outbox_adoption_queue.
+-- - An adoption can record in two ways that it has forwarded a row. It "marks" the row by setting the column in which the
+--   adopted table records that a row is published. Or it "lists" the row by adding the row's ID to outbox_adoption_rows.
 -- - The "mapping" assigns the table's columns to the fields of an event.
--- - send_updates is the argument of outbox_adopt that says whether updates of rows are sent as events. It is NULL if the
+-- - send_updates is the argument of outbox_adopt that decides whether updates of rows are sent as events. It is NULL if the
 --   user has not decided.
 -- - The table outbox_adoption_held keeps the rows that cannot be sent until the user calls outbox_adopt again, either with
 --   a corrected mapping or with a value for send_updates.
@@ -15,36 +17,38 @@
 -- The generated function takes these steps:
 -- 1. It skips a row that a logical replication subscription applies, because the publishing database has already forwarded
 --    that row.
--- 2. When it runs as a BEFORE trigger, it only marks the new row. If the column for the mark has changed, for example by
---    being renamed, the function ignores the error, so that the insert succeeds. The remaining steps run in the AFTER
---    trigger.
+-- 2. When it runs as a BEFORE trigger, it only marks the new row. Marking fails if the column for the mark has changed, for
+--    example by being renamed. The function ignores that error, so that the insert succeeds. The remaining steps run in the
+--    AFTER trigger.
 -- 3. It converts the new and the old row to events. The block that does this catches errors, and is therefore a
---    subtransaction. The block writes nothing, so PostgreSQL assigns no ID to that subtransaction.
--- 4. If the conversion fails, the cause may be an outdated plan. A database session keeps the plans from its first call of
---    the function, and these plans fail after ALTER COLUMN TYPE. The function therefore tries again with EXECUTE, which
---    makes a new plan. If the second attempt fails too, an inserted row is stored in outbox_adoption_held. So is an updated
---    row, if send_updates is true.
--- 5. For an update or a delete, it describes the old row in the array "earlier". The elements are the row's ID, its event
---    as one string, whether it was waiting, and whether it was listed. An update that moves a row to another partition
---    fires the trigger for DELETE and then for INSERT. The first call passes the array to the second in a transaction-local
---    setting, so that the second call can treat the insert as an update.
+--    subtransaction. However, it uses up no subtransaction ID, because it writes nothing.
+-- 4. If the conversion fails, the cause may be an outdated query plan. A database session keeps the plans from its first
+--    call of the function, and these plans fail after ALTER COLUMN TYPE. The function therefore tries again with EXECUTE,
+--    which makes a new plan. If the second attempt fails too, the function sends nothing. It stores the row in
+--    outbox_adoption_held if the row was inserted, or if the row was updated and send_updates is true.
+-- 5. For an update or a delete, it describes the old row in the array "earlier", so that step 6 can compare the new row
+--    with the old one. The elements are the row's ID, its event as one string, whether it was waiting, and whether it was
+--    listed. An update that moves a row to another partition fires the trigger twice, first for DELETE and then for INSERT.
+--    The first call passes the array to the second in a transaction-local setting, so that the second call can treat the
+--    insert as an update.
 -- 6. It decides whether to send the row, by the rules below.
 -- 7. It writes the event to the outbox. While the adoption is unfinished, it writes the event to outbox_adoption_queue
 --    instead, and neither marks nor lists the row. outbox_adopt marks or lists the row later, when it moves the event from
 --    the queue to the outbox.
 --
--- These rules decide whether a row is sent:
--- - An insert is sent, unless the row fails adoption.waiting, the user's optional condition for waiting rows.
--- - If send_updates is true, an update that leaves the row waiting is sent as a new event.
--- - If send_updates is NULL, an update is sent as a new event in the following case. The adoption is unfinished, and is
---   about to mark the table's waiting rows. An update changes the event of such a row, and leaves the row waiting. The
---   previous relay would have sent that row with its new values, so the function sends those values too.
--- - Any other update sends the row only if the adoption lists its rows, the update makes the row start to wait, and the row
---   has not been sent before.
+-- An inserted row is sent, unless the user has given a condition for waiting rows (adoption.waiting) and the row does not
+-- meet it. An updated row is sent only in these three cases:
+-- - send_updates is true, and the row is waiting after the update. The update is sent as a new event.
+-- - send_updates is NULL, and an unfinished adoption is about to mark the table's waiting rows. The update changes the
+--   event of such a row, and the row is still waiting afterwards. The previous relay would have sent the row with its new
+--   values, so the function sends those values as a new event.
+-- - The adoption lists the rows that it forwards, and this row has not been sent before. The row was not waiting before the
+--   update, but is waiting after it.
 --
 -- The type of the payload column may be changed to bytea after the function has been generated. The conversion in step 3
 -- would not notice that change, because every type can be cast to text. For a payload column that is not binary, the
--- generated select list therefore has an extra expression, which divides by zero once the column's type is bytea.
+-- generated select list therefore has an extra expression, which divides by zero once the column's type is bytea. The
+-- conversion then fails, and step 4 applies.
 CREATE FUNCTION outbox_template_forwarder(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,17 +1,18 @@
--- Lists the outboxes to which the connector of a slot may write a probe. OutboxCdcSource calls this function periodically,
--- to decide which outboxes need a probe. A probe is a test row whose arrival shows that the slot still delivers an outbox's
--- rows.
+-- Lists the outboxes to which the connector of a slot may write a probe. A probe is a test row whose arrival shows that the
+-- slot still delivers an outbox's rows. OutboxCdcSource calls this function periodically, and uses two of the result
+-- columns to decide which outboxes need a probe: last_position and due_lsn.
 --
--- last_position is the last value that the outbox's sequence has handed out. The connector compares the sequence's movement
--- with the number of rows that have arrived through the slot. If fewer rows have arrived, the slot may have skipped rows,
--- so the outbox may need a probe.
+-- last_position is the last value that the sequence of the outbox's column "position" has handed out. Its growth between
+-- two calls shows how many rows may have been inserted. If fewer rows have arrived through the slot, the slot may have
+-- skipped rows, so the outbox may need a probe.
 --
--- due_lsn is set if something is waiting for the connector to read a new row of the outbox. If the connector has read no
--- row of the outbox at or after due_lsn, it writes a probe, which serves as that row. due_lsn is the higher of two LSNs:
+-- due_lsn is set if housekeeping or the writers are waiting for proof that the slot still delivers the outbox's rows. The
+-- proof is that the connector reads a row of the outbox at or after due_lsn. If the connector has read no such row, it
+-- writes a probe to provide one. due_lsn is the higher of two LSNs:
 -- - outbox_marks.noted_lsn is set while housekeeping waits to mark RETAINED rows as published. Housekeeping marks those
 --   rows only after the connector has read a later row of the same outbox.
--- - outbox_reads.lost_lsn is set if an earlier probe did not arrive. Writers then store fallback rows until a later row or
---   probe arrives.
+-- - outbox_reads.lost_lsn is set if an earlier probe did not arrive. Writers then store their events as fallback rows,
+--   until a later row or probe arrives through the slot.
 --
 -- The function ignores either LSN if it lies ahead of the current end of the WAL. Such an LSN comes from the WAL of another
 -- server or timeline.

@@ -4,7 +4,7 @@
 -- 1. Some copies may belong to lost events, which the slot can no longer deliver and is not known to have delivered. The
 --    function turns those copies into fallback rows, so that the events are still published.
 -- 2. It deletes the remaining copies.
--- 3. It deletes the slot's row in outbox_copying, because writers store no copies for a slot without such a row.
+-- 3. It deletes the slot's row in outbox_copying. Without that row, writers store no further copies for the slot.
 CREATE FUNCTION outbox_end_copying(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

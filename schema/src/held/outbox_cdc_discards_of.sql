@@ -1,12 +1,13 @@
--- Returns the entries that outbox_held_discards has for a slot and the given event IDs. Such an entry, a "discard",
--- remembers that an operator has discarded or corrected an event. The slot can still send the original event again, and the
--- CDC relay calls this function so that it can omit that event.
+-- Returns the entries that outbox_held_discards has for a slot and the given event IDs. Such an entry, a "discard", records
+-- that an operator has discarded or corrected an event. The slot can still deliver the original version of that event
+-- again. The CDC relay calls this function to recognize the original, so that it does not publish it.
 --
--- The result columns tell the relay which changes in the slot an entry applies to:
+-- The result columns tell the relay which of the changes that the slot delivers an entry applies to:
 -- - Normally, lsn is the event's LSN as a number, and fallback_of is NULL. The entry applies only to the change with that
 --   event ID and that LSN.
--- - If the event was a fallback row, its exact LSN is unknown, and lsn is only an upper bound. fallback_of then names the
---   event's outbox as schema.table. The entry applies to every change of that outbox with that event ID and a lower LSN.
+-- - If the event was a fallback row, the relay read it from the outbox table, and does not know the LSN of its insert. lsn
+--   is then only an upper bound, and fallback_of names the event's outbox as schema.table. The entry applies to every
+--   change of that outbox that has the event's ID and an LSN below the bound.
 CREATE FUNCTION outbox_cdc_discards_of(slot text, event_ids uuid[]) RETURNS TABLE (lsn bigint, event_id uuid, fallback_of text)
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

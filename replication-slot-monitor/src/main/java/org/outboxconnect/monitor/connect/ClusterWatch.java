@@ -58,13 +58,12 @@ final class ClusterWatch implements AutoCloseable {
   private volatile String worker = "";
 
   /**
-   * One poll of a connector.
+   * The result of one poll of a connector.
    *
    * @param slot the connector's slot. It is taken from the monitor's configuration, or from the
    *     connector's own settings if the monitor's configuration names no slot
    * @param earlierOffset the connector's offset from an earlier poll, which is used only for
-   *     display. The monitor requests the offset only when {@link OffsetSchedule} says that a
-   *     request is due. This value is null if this poll has made that request
+   *     display. The monitor does not request the offset at every poll, but only when {@link OffsetSchedule} decides that a request is due. Null if this poll has requested the offset, or has not found the connector running
    * @param isAbsent whether the cluster has no connector of this name
    * @param started {@link System#nanoTime} before the first request
    * @param ended {@link System#nanoTime} after the last request
@@ -166,9 +165,7 @@ final class ClusterWatch implements AutoCloseable {
       found = Discovery.of(listing, config, matches);
     }
     worker = probe.url();
-    // Replace the list of watched connectors, unless all of them have been deleted and no other
-    // connector was found. In that case the old list stays, so that the monitor's advice can name
-    // the deleted connectors.
+    // Watch the connectors that were just found. However, if none were found, the connectors that were watched until now have been deleted. Keep their list, so that the monitor's advice can name them.
     if (!found.foundNone() || watched.connectors().isEmpty()) {
       watched = found;
     }

@@ -22,15 +22,14 @@ import org.outboxconnect.monitor.sample.SlotSample;
 public final class ServerHistory implements LagSource {
 
   /**
-   * A slot's consumer that lags by less than this many bytes counts as having confirmed all WAL.
+   * If a slot's confirmed position is at most this many bytes behind the end of WAL, all WAL counts as confirmed.
    * This tolerance is needed because even an idle slot's confirmed position stays slightly behind
    * the end of WAL. In measurements, the gap was 56 to 408 bytes.
    */
   public static final long RESIDUE_BYTES = 1_024;
 
   /**
-   * If the monitor's clock is set back by less than this, the history waits for the clock to catch
-   * up. If the clock is set back by more, the history is dropped.
+   * How far the monitor's clock may be set back without the history being dropped. After a smaller step back, the history keeps the time of its latest poll until the clock has passed that time again.
    */
   private static final Duration CLOCK_STEP = Duration.ofMinutes(5);
 
@@ -199,7 +198,7 @@ public final class ServerHistory implements LagSource {
    * confirmed position. The lag is the time since that poll. On an idle server, the WAL stays at
    * the confirmed position, so the lag does not grow.
    *
-   * <p>The history keeps one WAL position for each minute. If the confirmed position precedes all
+   * <p>The history keeps the WAL positions of the recent polls. For earlier times, it keeps only one position for each minute. If the confirmed position precedes all
    * recorded positions, the result is the age of the oldest recorded minute, which is a lower bound
    * of the real lag.
    */

@@ -7,15 +7,14 @@ import org.outboxconnect.monitor.watch.OutboxMode;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
- * One outbox at one moment.
+ * The data that the monitor has read about one outbox in one poll.
  *
- * @param watch which outbox it is
+ * @param watch identifies the outbox, and names its slot and publication
  * @param publication whether the outbox's publication exists, includes its table and publishes
  *     inserts
  * @param statistics PostgreSQL's statistics of the outbox table
- * @param waiting rows that wait for the relay. In a write mode that normally leaves no rows in the
- *     table, these are the fallback rows
- * @param status its last known row of {@code outbox_status}; null if it has none
+ * @param waiting the rows of the outbox table that wait for the relay. The write modes {@code TRANSIENT} and {@code WAL_MESSAGE} normally leave no rows in the table, so in those modes the waiting rows are the fallback rows
+ * @param status the outbox's last known row in the view {@code outbox_status}; null if the outbox has no row in that view
  */
 public record OutboxSample(
     OutboxWatch watch,
@@ -40,14 +39,13 @@ public record OutboxSample(
     this(watch, publication, statistics, waiting, null);
   }
 
-  /** Whether it is the table of a one-table setup. */
+  /** Whether this outbox is the table of a one-table setup. */
   public boolean isOneTable() {
     return watch.mode() == OutboxMode.ONE_TABLE;
   }
 
   /**
-   * Whether the outbox's slots must exist even if the monitor's setting {@code slots.expected} does
-   * not list them.
+   * Whether the monitor expects the outbox's slots to exist, even if its setting {@code slots.expected} does not list them.
    */
   public boolean needsItsSlots() {
     return status != null || isOneTable();

@@ -62,8 +62,7 @@ final class NonSlotWalRules {
   }
 
   /**
-   * Adds the judgement, which is the result of {@link #judge}, to the assessment of the slot that
-   * an operator would suspect. If no slot exists, the assessments are unchanged.
+   * Attaches the finding that {@link #judge} has returned to one slot, which is chosen as the class comment describes. {@code slots} has one assessment for each slot, with that slot's findings. If no slot exists, the assessments are returned unchanged.
    */
   static List<SlotAssessment> attach(Judgement judgement, List<SlotAssessment> slots) {
     Optional<SlotAssessment> blamed =

@@ -3,13 +3,13 @@ package org.outboxconnect.monitor.verdict;
 import java.util.Locale;
 
 /**
- * The state of a slot. States that need different actions have different verdicts. Here, the
+ * The monitor's diagnosis of a slot. Two problems have different verdicts if an operator has to take different actions for them. Here, the
  * consumer is the connector or standby that reads the slot.
  */
 public enum Verdict {
   /** Events flow. */
   HEALTHY,
-  /** No WAL is unconfirmed, and the slot is not advancing. No action is needed. */
+  /** The consumer has confirmed all WAL, and the slot is not advancing. No action is needed. */
   IDLE,
   /** The consumer is behind, but its lag is shrinking. */
   CATCHING_UP,
@@ -20,7 +20,7 @@ public enum Verdict {
   /** An open write transaction prevents the slot from releasing WAL. */
   TRANSACTION_PINNED,
   /**
-   * The slot retains the WAL of other tables although no event is waiting. The consumer confirms a
+   * The slot retains WAL although no event is waiting. That WAL comes from writes to tables other than the outbox. The consumer confirms a
    * position only when it receives an event or a heartbeat, and neither is arriving.
    */
   IDLE_PINNED,
@@ -32,7 +32,7 @@ public enum Verdict {
   NO_CONSUMER,
   /** A task has failed in Kafka Connect. */
   TASK_FAILED,
-  /** An expected slot does not exist. */
+  /** A slot does not exist, although the monitor's configuration names it or an outbox uses it. */
   SLOT_MISSING,
   /** The server has removed WAL that the slot needed. */
   SLOT_LOST,

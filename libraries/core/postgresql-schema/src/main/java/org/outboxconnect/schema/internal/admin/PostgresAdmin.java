@@ -109,8 +109,7 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
   }
 
   /**
-   * Whether some of the outbox's tables belong to another role than its functions, so that the
-   * functions cannot use those tables.
+   * Whether the outbox's functions cannot use some of its tables, because the functions and those tables have different owners.
    */
   public boolean hasSplitOwners() throws SQLException {
     String[] tables =
