@@ -1,11 +1,13 @@
 -- Moves the oldest events of an adopted table from outbox_adoption_queue to the outbox, and returns their number in
--- "forwarded". Events wait in that queue until outbox_adopt has finished. outbox_adopt calls this function, through
--- outbox_adoption_step, until the queue is empty, and also when it tests the adoption with a trial row.
+-- "forwarded". While outbox_adopt is setting up the adoption, the table's events wait in that queue. outbox_adopt empties
+-- the queue by calling this function repeatedly, through outbox_adoption_step. It also calls this function when it tests
+-- the adoption with a trial row.
 --
--- The function then records that the rows of these events have been forwarded. adoption.tracking says how:
--- - "marker": it marks the rows, which means that it sets the table's own column for published rows.
--- - "list": it lists the IDs of the rows in outbox_adoption_rows.
--- - "none": it records nothing.
+-- Each event comes from a row of the adopted table. After moving the events, the function records that their rows have been
+-- forwarded. The setting adoption.tracking selects the method:
+-- - "marker": the function marks the rows, which means that it sets the adopted table's own column for published rows.
+-- - "list": the function lists the IDs of the rows in outbox_adoption_rows.
+-- - "none": the function records nothing.
 --
 -- If marking fails with a lock timeout or a deadlock, the function raises that error, so that the caller can retry. If
 -- marking fails for any other reason, the function gives up on marking. It changes "tracking" to "list" or "none" (see

@@ -43,18 +43,20 @@ $function$;
 COMMENT ON FUNCTION outbox_advance_bookmarks(text) IS
   'Private: moves the bookmarks of a slot. OutboxCdcSource does that with each heartbeat.';
 
--- Moves a bookmark for outbox_held to the commit time of the outbox's oldest event that is in one of the given states, or
--- to infinity if there is no such event. outbox_advance_bookmarks calls it with the bookmark's name in of_subject, which is
--- "held" or "spilled".
+-- Moves one of an outbox's bookmarks for the table outbox_held. "of_subject" is the bookmark's name, which is "held" or
+-- "spilled". The function searches for the outbox's oldest event that is in one of the given states, and stores that
+-- event's commit time as the bookmark. If there is no such event, it stores infinity. outbox_advance_bookmarks calls it.
 --
 -- The time is stored as a number of seconds, and to_timestamp rounds that number when it is converted back. The function
 -- subtracts a margin of 1 ms, so that the rounded bookmark cannot be later than the event.
 --
--- An event that is added to outbox_held can lie before the bookmark, so each added event makes the stored bookmark invalid
--- (see outbox_held_basis). While events keep being added, a search for the oldest event would be wasted, because its result
--- would be invalid again at once. So if the bookmark is missing or invalid, the function does not search. It only stores a
--- bookmark at -infinity. If that bookmark is still valid at the next call, no event has been added in between, and that
--- call searches.
+-- An event that is added to outbox_held can be older than the bookmark, so readers ignore the bookmark once any event has
+-- been added (see outbox_held_basis). While events keep being added, a search would therefore be wasted. The function
+-- avoids such searches as follows:
+--
+-- 1. If the bookmark is missing, or an event has been added since it was stored, the function does not search. It only
+--    stores the bookmark -infinity, which stands for the beginning.
+-- 2. If no event is added before the next call, that call can use the bookmark, and searches from there.
 CREATE FUNCTION outbox_advance_held_bookmark(outbox regclass, of_subject text, states text[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off

@@ -3,12 +3,11 @@
 --
 -- Each fallback row is marked by a "flag", which is a row of outbox_fallback that holds an LSN. The search for flags
 -- normally starts at a stored LSN, the shard's "bookmark", and would miss a flag with a lower LSN. outbox_restore_shard and
--- outbox_cdc_register can write flags with such low LSNs, so they call this function afterwards.
+-- outbox_cdc_register can write flags below the bookmark, so they call this function afterwards.
 --
--- The function invalidates the bookmark indirectly:
--- 1. Each bookmark is stored together with the result that outbox_flag_basis had at the time.
--- 2. This function stores a new random value, which changes the result of outbox_flag_basis.
--- 3. The next search sees that the result differs from the stored one, and ignores the bookmark.
+-- The function does not change the bookmark itself. It only stores a new random value for the shard, from which
+-- outbox_flag_basis derives a string, the "basis". Each bookmark is saved together with the basis of that time. The next
+-- search finds that the current basis differs from the saved one, and therefore ignores the bookmark.
 CREATE FUNCTION outbox_void_flag_bookmarks(outbox regclass, shards integer, shard integer) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

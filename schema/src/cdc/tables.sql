@@ -91,7 +91,7 @@ COMMENT ON COLUMN outbox_heartbeat.acknowledged IS
   'The beat_at of an earlier heartbeat up to which Kafka had acknowledged every record. Only outbox_status may rely on it.';
 
 -- Records how far the connector of a slot has read each outbox, and whether a probe of that outbox is lost. A probe is lost
--- if it has not arrived through the slot, which means that the slot may have skipped the outbox's events too.
+-- if it has not arrived through the slot. The slot may then have skipped the outbox's events too.
 -- outbox_cdc_confirm_reads and outbox_cdc_probe_lost insert the rows of this table.
 -- - relay_lsn is a copy of outbox_slots.relay_lsn, the highest LSN that the relay has confirmed. A relay that uses probes
 --   updates both columns, but a relay without probes updates only the one in outbox_slots. If the two values differ, a

@@ -1,18 +1,19 @@
 -- Returns whether writers have to store safety copies, because the relay of one of the given slots is behind. The write
--- functions call it with the slots of all shards of their outbox. "copy_after" is how long Kafka may acknowledge nothing
--- before copying starts, or NULL for the default.
+-- functions call it with the slots of all shards of their outbox. "copy_after" is how far behind the relay may be before
+-- copying starts, or NULL for the default.
 --
--- The table outbox_copying has a row for each slot. With its heartbeats, our connector OutboxCdcSource records in that row
+-- The table outbox_copying has a row for each slot. With each heartbeat, our connector OutboxCdcSource records in that row
 -- the time up to which Kafka has acknowledged every record. outbox_is_copying_due tests whether that time is too old. If it
 -- is, the slot needs copies, with two exceptions:
 --
--- - The slot's row comes from another PostgreSQL cluster, for example through a restored dump.
+-- - The slot's row comes from another PostgreSQL cluster, for example through a restored dump. Its time then does not
+--   describe a relay of this cluster.
 -- - Debezium's own connector class, PostgresConnector, has taken over the slot from OutboxCdcSource. PostgresConnector
 --   updates the row only if its heartbeat query calls outbox_beat. Without such a query, the time would stay too old, and
 --   writers would store copies forever.
 --
--- If the function lacks a privilege to check these two exceptions, it returns true instead of raising the permission error.
--- A needless copy does no harm, whereas the error would fail the application's write.
+-- If the function lacks a privilege that it needs to check for these two cases, it returns true instead of raising the
+-- permission error. A needless copy does no harm, whereas the error would fail the application's write.
 CREATE FUNCTION outbox_needs_copies(slots text[], copy_after interval) RETURNS boolean
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET jit = off
@@ -44,11 +45,11 @@ COMMENT ON FUNCTION outbox_needs_copies(text[], interval) IS
 -- Returns whether the times in a slot's row of outbox_copying call for safety copies. "state" is that row. This is the
 -- first condition of outbox_needs_copies, and the write functions also evaluate it when they check the slot.
 --
--- The result is always false if the column healthy_age is NULL, which means that no connector deletes the copies of
--- delivered events. Otherwise, the result is true in two cases:
+-- The column healthy_age is set only by a connector that deletes the copies of delivered events. If that column is NULL,
+-- nothing would delete the copies, so the result is always false. Otherwise, the result is true in two cases:
 --
--- - The time at which copying starts has been reached. outbox_copying_starts calculates that time. The comparison looks one
---   second ahead, because a writer caches the answer for that long.
+-- - Copying has started, or starts within the next second. outbox_copying_starts calculates the start time. The extra
+--   second is needed because a writer caches the result for that long.
 -- - The server's clock has been set back. The stored times then do not show how far the relay has got.
 --
 -- The function has no SET clause, so that PostgreSQL can inline it.

@@ -1,6 +1,9 @@
 -- Discards events in outbox_held, or releases them for a retry, and returns their IDs. outbox_discard and outbox_release
 -- call it. It applies to parked events, and to events that wait because their topic does not exist or Kafka denies access
--- to it. The steps are:
+-- to that topic. An operator may have corrected an event with outbox_correct before releasing it. The relay must then send
+-- only the corrected version, and never the original.
+--
+-- The function takes these steps:
 --
 -- 1. It increments the counter outbox_held_slots.operator_changes. When the CDC relay sees the new number, it reads all its
 --    held events again. This update comes first so that the tables are locked in the same order as in outbox_cdc_hold, the
@@ -9,9 +12,8 @@
 --    the slot redelivers them.
 -- 3. If "discard" is false, it releases the events by changing their state to 'queued'. If event_ids is NULL, it releases
 --    all parked events. An event that waits for its topic is released only if event_ids names it.
--- 4. It calls outbox_delete_repeats. A discarded event may have been a fallback row, and so may an event that the operator
---    has corrected before releasing it. The original row could still be waiting to be sent, and outbox_delete_repeats keeps
---    the relay from sending it.
+-- 4. It calls outbox_delete_repeats. The relay may have read a discarded or corrected event from a fallback row, and that
+--    row could still be waiting to be sent. outbox_delete_repeats keeps the relay from sending the row.
 -- 5. It deletes the events' safety copies. Recovery after the loss of the slot would otherwise restore a discarded event,
 --    or the original of a corrected event, from its copy.
 CREATE FUNCTION outbox_resolve_held(outbox regclass, event_ids uuid[], discard boolean) RETURNS uuid[]

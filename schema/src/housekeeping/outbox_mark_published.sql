@@ -6,9 +6,10 @@
 --
 -- Nothing is marked in these cases:
 -- - The outbox is polled. The polling relay marks its rows itself.
--- - outbox_discard_stale_marks finds that the state in outbox_marks covers rows that the slot has never seen, and deletes
---   that state.
--- - outbox_marks_await_read, below, finds that the relay has yet to show that it still receives the outbox's inserts.
+-- - The outbox's entry in outbox_marks is stale, so that rows could be marked although they have never reached the slot.
+--   outbox_discard_stale_marks detects this case, and deletes the entry.
+-- - The relay has not yet shown that it still receives the outbox's inserts. outbox_marks_await_read, below, detects this
+--   case.
 CREATE FUNCTION outbox_mark_published(
   batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox',
   slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL) RETURNS integer
@@ -60,13 +61,16 @@ COMMENT ON FUNCTION outbox_marks_await_read(regclass) IS
 
 -- Marks rows as published for outbox_mark_published, and returns their number. A row can be marked once the slot has
 -- confirmed the LSN of the row's commit, but a row does not record that LSN. Marking a row therefore takes two calls. The
--- first call records the visible rows and then the end of the WAL, so the commits of all these rows lie before the recorded
--- LSN. This record is called the "note". A later call marks the noted rows once the slot has confirmed the noted LSN. See
--- docs/development/rationale.md#why-does-outbox_mark_published-need-two-calls.
+-- first call stores a "note", which consists of the visible rows and of the LSN at the end of the WAL. The LSN is read
+-- after the rows, so all these rows have committed before it. A later call marks the noted rows once the slot has confirmed
+-- the noted LSN. See docs/development/rationale.md#why-does-outbox_mark_published-need-two-calls.
 --
--- The slot has not seen the rows that were committed before it was created, so those rows must not be marked. The function
--- therefore notes only rows above the "baseline". The baseline is a value of the column "position" above which the slot has
--- seen every row. The outbox's row in outbox_marks stores both the note and the baseline.
+-- Rows that were committed before the slot was created have never reached the slot, and must not be marked. The "baseline"
+-- excludes them. It is a value of the outbox's column "position", chosen so that every row with a higher value has reached
+-- the slot. The function notes only rows above the baseline. The outbox's row in outbox_marks stores both the note and the
+-- baseline.
+--
+-- The function takes these steps:
 --
 -- 1. If the slot or the publication cannot deliver events, the function deletes the note and the baseline, logs a warning
 --    and returns 0.
@@ -77,9 +81,9 @@ COMMENT ON FUNCTION outbox_marks_await_read(regclass) IS
 -- 4. It checks the noted LSN. An LSN beyond the current end of the WAL comes from another server or timeline ("another
 --    history"), so the function ignores the note and continues with step 6. For any other note, the function returns 0
 --    unless the slot has confirmed the noted LSN.
--- 5. It marks the noted rows, except those whose events are in outbox_held and so have not been published. The relay stores
---    an event in outbox_held before it lets the slot advance past the event. The function therefore reads outbox_held only
---    after step 4 has read the slot's position, and cannot overlook such an event.
+-- 5. It marks the noted rows, except those whose events are in outbox_held, because those events have not been published.
+--    The relay stores an event in outbox_held before it lets the slot advance past the event. The function reads
+--    outbox_held only after step 4 has read the slot's confirmed LSN, so it sees every held event that the slot has passed.
 -- 6. It notes the next batch of unpublished rows above the baseline. It reads the end of the WAL in a separate, later
 --    statement, so that the LSN is read after the snapshot in which those rows were visible.
 CREATE FUNCTION outbox_mark_rows(batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', shards integer DEFAULT 1)

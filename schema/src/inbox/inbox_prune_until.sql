@@ -76,10 +76,11 @@ COMMENT ON FUNCTION inbox_prune_until(timestamp with time zone, timestamp with t
 -- Deletes the dead letters (rows of inbox_parked) of the messages that were applied before "until". inbox_prune_until calls
 -- it before it prunes the IDs of those messages.
 --
--- Suppose that a message is in its topic twice. The consumer dead-letters the record at one offset, and applies the record
--- at the other offset. The message has then been applied, but its dead letter remains, however short the topic's retention
--- is. As long as the inbox holds the message's ID, a redrive skips the dead letter as a duplicate. Once the ID is pruned, a
--- redrive would apply the message a second time. The dead letter therefore has to be deleted before the ID.
+-- A message can have a dead letter although it has been applied. Suppose that Kafka has two records of the same message.
+-- The consumer dead-letters one record, and applies the other. The dead letter remains, even after both records have
+-- expired from their topic. As long as the inbox holds the message's ID, a redrive skips the dead letter as a duplicate.
+-- Once the ID is pruned, a redrive would apply the message a second time. The dead letter therefore has to be deleted
+-- before the ID.
 --
 -- The DELETE locks all partitions of the inbox, so it is skipped if there are no dead letters.
 CREATE FUNCTION inbox_unpark_applied(until timestamptz) RETURNS void
@@ -125,10 +126,11 @@ $function$;
 COMMENT ON FUNCTION inbox_delete_rows(regclass, timestamp with time zone, timestamp with time zone, integer) IS
   'Part of inbox_prune.';
 
--- Truncates the oldest non-empty daily partition whose messages were all received before "until", for inbox_prune_until. It
--- returns the number of those messages, or 0 if it has truncated nothing. It takes an exclusive lock only on that
--- partition. A consumer therefore has to wait for a moment only if it is processing a message whose ID belongs to that old
--- partition.
+-- Truncates the oldest non-empty daily partition whose messages were all received before "until". inbox_prune_until calls
+-- this function. It returns the number of those messages, or 0 if it has truncated nothing.
+--
+-- The function takes an exclusive lock on the partition, but not on the rest of the inbox. The lock therefore delays only a
+-- consumer that is processing a message whose ID belongs to that old partition, and the delay is brief.
 CREATE FUNCTION inbox_empty_partition(until timestamptz) RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET lock_timeout = '100ms'

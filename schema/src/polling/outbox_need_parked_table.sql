@@ -1,11 +1,11 @@
 -- Returns the table <outbox>_parked, in which the polling relay tracks an outbox's parked events. The public functions
--- outbox_release, outbox_discard and outbox_correct call this function with their own argument "outbox". They pass their
--- name as "called", and the error messages show that name.
+-- outbox_release, outbox_discard and outbox_correct call this function. Each of them passes its own name as "called", so
+-- that the error messages can show that name.
 --
 -- A missing table is not always an error, because the CDC relay parks events in outbox_held instead. If the table is
 -- missing, the result depends on whether outbox_held could have the events:
 --
--- - If the outbox has a CDC relay, or outbox_held may contain rows, the function returns NULL.
+-- - If the outbox has a CDC relay, or the size of outbox_held on disk is not 0, the function returns NULL.
 -- - Otherwise, the function fails.
 CREATE FUNCTION outbox_need_parked_table(called text, outbox regclass)
 RETURNS regclass

@@ -1,14 +1,15 @@
 -- Records the result of repairing a slot. The script recovery/repair_slot.sql calls this function as its last step. By
--- then, the slot either can be decoded or is gone. outbox_begin_retirement also calls this function for a missing slot.
+-- then, the slot either can be decoded or is gone. outbox_begin_retirement, which prepares a slot for being dropped on
+-- purpose, also calls this function if it finds that the slot is already gone.
 --
 -- - If the slot is gone, the function records a possible gap. It does not restore the slot's safety copies, because
 --   admin/3_slot.sql does that later, in batches.
 -- - If the slot exists, the function records that the slot can be decoded with "publication", and that its repair has
 --   ended. The function also records a possible gap if the slot has moved past WAL that the connector had not read.
 --
--- The table outbox_marks has an entry for each outbox, which says which rows the slot has seen. If an outbox has no entry,
--- outbox_resend sends all its unpublished rows again. This function deletes the entries of the slot's outboxes in two
--- cases:
+-- The function can also delete the "marks" of the slot's outboxes. An outbox's marks are its entry in outbox_marks, which
+-- shows which of the outbox's rows have reached the slot. Without that entry, outbox_resend assumes that no
+-- row has reached the slot, and sends all unpublished rows again. The entry is deleted in two cases:
 --
 -- - The slot is gone.
 -- - The outbox's relay is not OutboxCdcSource. Only that connector records how far it has read. With another relay, someone

@@ -5,20 +5,20 @@
 --
 -- The less obvious values are:
 --
--- - events is a query that yields the events to be written. In the array form, it yields them in array order. The query
---   calls unnest in its SELECT list, where the calls step through their arrays together, and cost less than they would in
---   FROM.
+-- - events is a query that yields the events to be written. In the array form, it yields them in array order, by calling
+--   unnest for each array. These calls are in the SELECT list, where they step through their arrays together. Calling
+--   unnest in FROM would cost more.
 -- - given_ids and inserted_rows complete the conditions "id = ..." and "ctid = ...", which select the rows of the written
 --   events. In the row form, given_ids refers to the parameter "id" as $6, because in that condition the name "id" would
 --   mean the table's column.
 -- - require_inserted and require_deleted are statements that fail unless exactly one row for each event was inserted or
 --   deleted.
 -- - as_arrays lists the arguments with which the row form calls the array form.
--- - call_append and call_write are calls of <table>_append and <table>_write with the same events. In both forms,
---   call_append yields an array with the column "position" of the inserted rows.
+-- - call_append and call_write are calls that pass the function's events on to <table>_append and <table>_write. In both
+--   forms, call_append yields an array with the "position" of each inserted row.
 -- - topic_is_accepted is the condition that an explicit topic must meet. An explicit topic is one that the writer names for
 --   an event, instead of the topic that follows from the aggregate type.
--- - max_json_record_bytes limits the size of a JSON payload that is stored together with an explicit topic.
+-- - max_json_record_bytes is the size limit of the column "payload" for a JSON event that has an explicit topic.
 CREATE FUNCTION outbox_template_parts(outbox regclass, is_row_form boolean) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

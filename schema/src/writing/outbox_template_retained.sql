@@ -2,10 +2,12 @@
 -- outbox_generate_writers calls this function. "entry" is the outbox's row in outbox_registry, and "parts" has the values
 -- for the {{placeholders}}.
 --
--- The statements insert the rows and return their positions. They fail if a user's trigger or rule on the table has skipped
--- a row. An operator can retire the outbox's slot, which means dropping it on purpose. No relay can then read the inserts
--- from the WAL. In that case, the statements also register the rows as fallback rows, so that the next relay reads them
--- from the table.
+-- The statements insert the rows and return their values of the column "position". They fail if a user's trigger or rule on
+-- the table has skipped a row.
+--
+-- An operator can retire the outbox's slot, which means dropping it on purpose. No relay can then read the inserts from the
+-- WAL. If the slot is retired, the statements therefore also register the rows as fallback rows, so that the next relay
+-- reads them from the table.
 CREATE FUNCTION outbox_template_retained(entry outbox_registry, parts jsonb) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -46,13 +46,9 @@ public final class RestartChannel implements AutoCloseable {
   private static final int REPLY_SECONDS = 2;
 
   /**
-   * The prefix of a reply, which lets a sender stop repeating its message.
-   *
-   * <p>{@link #send} marks each request as <i>standing</i>. The connector replies to a standing
-   * request only after the restarted tasks have answered. The connector's worker can die before the
-   * restart is complete, so the sender has to keep repeating the request until those answers have
-   * arrived. A connector of release 0.7.0 does not wait for the answers, and replies as soon as it
-   * gets the request.
+   * The prefix of a reply. A reply tells the sender to stop repeating its message.
+ *
+ * <p>The connector's worker can die in the middle of a restart. The sender of a request therefore has to keep repeating it until the restart is complete. For this purpose, {@link #send} marks each request as <i>standing</i>, which tells the connector to reply only after the restarted tasks have answered. A connector of release 0.7.0 ignores that mark, and replies as soon as it gets the request.
    */
   private static final String RECEIVED = "received ";
 
@@ -165,8 +161,7 @@ public final class RestartChannel implements AutoCloseable {
   }
 
   /**
-   * Tells the connector that Connect has started a task, if the connector is waiting for that
-   * answer. Returns at once.
+   * Sends a task's answer in the background, to tell the connector that Connect has started the task. When the connector restarts its tasks, it puts an ID for that restart into their settings. If the settings have no such ID, the connector expects no answer, and nothing is sent.
    */
   public void answer(Map<String, String> taskSettings, int task) {
     RestartAnswer.of(taskSettings, task)

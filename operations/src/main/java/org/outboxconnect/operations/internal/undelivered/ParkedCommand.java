@@ -86,9 +86,7 @@ public final class ParkedCommand {
   }
 
   /**
-   * One line of the output of {@code parked list}. An event's topic can depend on the relay's
-   * setting {@code topic.pattern}. This command therefore cannot always determine the topic, and
-   * {@code topic} is null if it cannot.
+   * One line of the output of {@code parked list}. The component {@code topic} is null if the command cannot determine the event's topic. That can happen because the topic can depend on {@code topic.pattern}, which is a setting of the relay.
    */
   record Row(
       String id,
@@ -225,9 +223,7 @@ public final class ParkedCommand {
     @Override
     void planPending(Plan plan, String outbox, PendingEvents events, Predicate<Pending> selected) {
       Counts counts = Counts.of(events, true, selected, this::corrected);
-      // Refuse to change the aggregate ID of several events at once. The new ID can belong to a
-      // bucket that another polling relay reads. That relay might not begin with the first of the
-      // changed events, and could therefore send them out of order.
+      // Refuse to change the aggregate ID of several events at once. A new ID can move the events to a bucket that another polling relay is already reading. That relay might read a later one of these events before an earlier one, and would then send them out of order.
       if (corrections.has("aggregate_id") && counts.total() > 1) {
         throw Corrections.refused(
             "Waiting events with another aggregate ID could arrive out of order",

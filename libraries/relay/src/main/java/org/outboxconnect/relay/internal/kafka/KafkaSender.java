@@ -45,9 +45,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * If the producer splits more batches than this between two periodic checks, this sender reduces
-   * the batch size. The reason is that Kafka clients up to 4.1 split and retry a batch without end
-   * if the batch exceeds the topic's size limit.
+   * The number of batches that the producer may split between two periodic checks. Kafka clients up to 4.1 split and retry a batch without end if the batch exceeds the topic's size limit. If the splits exceed this number, this sender assumes that the producer is in that loop, and reduces the batch size.
    */
   private static final int MAX_SPLITS_PER_CHECK = 20;
 
@@ -71,8 +69,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   /**
    * Creates the sender and validates the producer settings, without waiting for the brokers.
    *
-   * @param errors is called with the description of each publish error, so that the error is
-   *     counted
+   * @param errors a callback that counts publish errors. It receives the description of each error
    * @throws IllegalArgumentException if the settings are invalid
    */
   public KafkaSender(
@@ -128,8 +125,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   }
 
   /**
-   * Warns about each listed topic that is missing, or that the relay may not write to. The list is
-   * the setting that names the topics whose records the application sends through the outbox.
+   * Warns about each listed topic that is missing, or that the relay may not write to. The list comes from the application's settings. A record that the application sends goes through the outbox only if its topic is listed.
    *
    * <p>Only this warning reveals a misspelled name in the list. Suppose that the list contains
    * {@code ordres} instead of {@code orders}. The application's sends to {@code orders} then bypass
@@ -173,9 +169,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   /**
    * Returns the Kafka cluster's ID, or null while this sender is disconnected.
    *
-   * <p>This relay announces the cluster to the other relays of the outbox. When one of those relays
-   * stops, it leaves its remaining events to any relay that has announced a cluster. A disconnected
-   * relay could not publish those events, so this method returns null even if the ID is known.
+   * <p>The relay announces the result to the other relays of the outbox. A relay that is stopping takes an announced ID as a sign that another relay can publish its remaining events, and leaves those events to that relay. A disconnected relay could not publish them, so this method returns null even if the ID is known.
    */
   @Override
   public @Nullable String cluster() {
@@ -223,9 +217,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     OrderedProducer current = producer;
     if (current != null && current.isBroken()) {
       // A producer can break, for example after a failed send. A broken producer cancels all its
-      // messages, and the relay then reads their events from the outbox again. To keep the order,
-      // the relay must not read an event again while a later event still awaits its cancellation.
-      // So call closeProducer here, which waits until every message has been cancelled.
+      // messages, and the relay then reads their events from the outbox again. The cancellations are reported one at a time. Suppose that event A and a later event B were in flight, and that only A has been cancelled so far. To keep the events in order, the relay must not read A again until B has been cancelled too. So call closeProducer here, which waits until every message has been cancelled.
       closeProducer();
       if (current.owesOutcomes()) {
         throw abandonSession();
@@ -303,9 +295,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   }
 
   /**
-   * Sends the queued messages that fit the {@link SendWindow}, which limits the bytes in flight.
-   * The polling loop calls {@link #awaitReady} during each poll of the outbox. Call this method
-   * after a poll only if that call has returned true.
+   * Sends the queued messages that fit the {@link SendWindow}, which limits the bytes in flight. Call this method after a poll of the outbox, but only if {@link #awaitReady} has returned true during that poll.
    */
   public void release() throws InterruptedException {
     OrderedProducer current = requireNonNull(producer);

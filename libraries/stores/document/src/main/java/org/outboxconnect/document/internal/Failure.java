@@ -55,8 +55,7 @@ public enum Failure {
   }
 
   /**
-   * An exception that carries its own kind of {@code Failure}. This module and the stores'
-   * implementations throw it, whereas an exception of a vendor's SDK has to be classified.
+   * An exception that states which {@code Failure} has occurred. This module and the stores' implementations throw it. In contrast, the {@code Failure} for an exception of a vendor's SDK has to be derived from that exception.
    */
   public static final class Known extends RuntimeException implements Hinted.Failure {
     private static final long serialVersionUID = 1L;

@@ -81,10 +81,7 @@ final class DynamoDbEvents extends DynamoDbState {
   }
 
   /**
-   * Fetches the events that the table's DynamoDB stream has reported, but that are still not marked
-   * as published after a while. The purpose is to find invalid items that lack the attribute {@code
-   * pending} or {@code created_at}. Such an item appears in the stream, but not in the {@link
-   * PendingIndex}, so no poll reads it.
+   * Fetches the events that polling may have missed. A poll reads the {@link PendingIndex}, which omits an invalid item that lacks the attribute {@code pending} or {@code created_at}. The table's DynamoDB stream does report the insert of such an item. This method therefore returns the events that the stream reported a while ago, and that are still not marked as published.
    */
   @Override
   public List<Item> suspects(Set<Integer> buckets) {
@@ -137,8 +134,7 @@ final class DynamoDbEvents extends DynamoDbState {
   }
 
   /**
-   * Fetches one batch of keys, and retries the unprocessed ones. DynamoDB returns only a part if
-   * the result is large or the table is throttled.
+   * Fetches one batch of keys, and retries the unprocessed ones. DynamoDB leaves some keys unprocessed if the result is large or the table is throttled.
    */
   private List<Item> fetchAtOnce(List<String> keys, boolean withContent) {
     KeysAndAttributes.Builder all =
@@ -196,8 +192,7 @@ final class DynamoDbEvents extends DynamoDbState {
 
   @Override
   public int replay(List<Item> items, String replayHeaders) {
-    // The condition skips events that already have this replay's headers, so that one replay
-    // includes each event only once.
+    // A replay makes published events pending again, so that the relay sends them once more. It stores its identifying headers in each event. The condition skips the events that already have these headers, so that one replay includes each event only once.
     return update(
         items,
         "SET #pending = :bucket, #replay = :replay REMOVE #published_at, #expires_at",
@@ -225,9 +220,7 @@ final class DynamoDbEvents extends DynamoDbState {
   }
 
   /**
-   * Updates an item if it still holds the same event, and returns whether it did. DynamoDB creates
-   * an item if an update finds none, so without that condition the update would recreate an expired
-   * item. It could also change another event that has the same key.
+   * Updates an item, and returns whether the update was applied. The update has the condition that the item still holds the event that was read from it. Without that condition, two things could go wrong. If the item had expired, DynamoDB would create it again. If another event had since been stored under the same key, the update would change that event.
    */
   private boolean update(Item item, String change, String also, Map<String, AttributeValue> given) {
     boolean hasId = !StoredForm.ID.equals(item.invalidField());

@@ -40,8 +40,7 @@ final class Pauses {
   }
 
   /**
-   * Ends the pause of this record's partition, and returns whether this is the record that was
-   * postponed.
+   * Ends the pause of the given record's partition. Returns whether the given record is the one for which {@link #postpone} has paused the partition.
    */
   boolean resume(Received first) {
     Pause pause = pauses.remove(first.partition());
