@@ -1,11 +1,14 @@
--- Adds the backlog of a table that outbox_adopt is adopting to outbox_adoption_queue, and returns the number of events.
--- outbox_adopt later moves the queued events to the outbox. The program that published the table before the adoption is
--- called the previous relay. The backlog consists of the events that the previous relay has not published.
--- outbox_adoption_step calls this function, and outbox_try_adoption calls it for a rehearsal that is rolled back.
+-- Queues the backlog of a table that outbox_adopt is adopting, and returns the number of queued events. Before the
+-- adoption, another program published the table's rows. That program is called the previous relay, and the "backlog"
+-- consists of the events that it has not published. The queue is the table outbox_adoption_queue, from which outbox_adopt
+-- later moves the events to the outbox.
 --
--- 1. The function queues the rows in outbox_adoption_held, which the trigger of an earlier adoption could not forward.
--- 2. It queues the unpublished events from the table itself, or from the previous relay's slot.
--- 3. If the events come from a slot, it also lets the outbox take that slot over (see outbox_take_slot below).
+-- 1. The function queues the rows in outbox_adoption_held. These are rows of the adopted table that the trigger of an
+--    earlier adoption could not forward to the outbox.
+-- 2. It queues the unpublished events, which it reads either from the adopted table or from the previous relay's slot.
+-- 3. If the events come from a slot, it also makes the outbox use that slot (see outbox_take_slot below).
+--
+-- outbox_adoption_step calls this function. outbox_try_adoption also calls it, in a trial run that is rolled back.
 CREATE FUNCTION outbox_queue_backlog(adoption outbox_adoptions) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -56,8 +59,10 @@ COMMENT ON FUNCTION outbox_template_backlog(outbox_adoptions) IS 'Private: part 
 -- Makes the outbox use the previous relay's slot and publication, and adds the outbox and outbox_heartbeat to that
 -- publication. The function does nothing if the outbox is sharded, or has a relay or a slot of its own.
 --
--- The caller, outbox_queue_backlog, has just decoded the whole slot to read the unpublished events. That proves that the
--- slot can be read with this publication, and outbox_prove_slot records the proof.
+-- Up to PostgreSQL 17, decoding fails at a change that was written before the publication existed. outbox_slot_check
+-- therefore needs proof that a slot can be decoded with its publication. The caller, outbox_queue_backlog, has just decoded
+-- the whole slot to read the unpublished events. That is sufficient proof, and this function records it with
+-- outbox_prove_slot.
 CREATE FUNCTION outbox_take_slot(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,11 +1,12 @@
--- Returns the current basis of the bookmarks for the table outbox_held. The functions that read or move these bookmarks
--- call this function.
+-- Returns a text that changes whenever events may have been added to the table outbox_held. This text is called the
+-- "basis". The functions that read or move the table's bookmarks call this function, to find out whether a bookmark is out
+-- of date.
 --
--- Some scans repeatedly search outbox_held for the first held or spilled event. A "bookmark" stores the point at which such
--- a scan can start, so that the scan skips the dead index entries of delivered events. However, the scan would also skip an
--- event that is later added before that point. Each bookmark is therefore stored with a "basis", which is a value that
--- changes whenever events may have been added. A reader ignores the bookmark if the stored basis differs from the current
--- one.
+-- Some queries repeatedly scan an index of outbox_held for the first held or spilled event, for example in the order of
+-- commit time. Delivered events leave dead entries at the start of the index. A "bookmark" stores a point after those dead
+-- entries, at which the next scan can start. However, the scan would then miss an event that is later added before that
+-- point. Each bookmark is therefore stored with the basis of that moment. A reader ignores the bookmark if the stored basis
+-- differs from the current one.
 --
 -- Held events and spilled events have separate bookmarks, and is_spilled selects the basis for the spilled events. The
 -- basis has two parts:
@@ -15,7 +16,8 @@
 --   the last number that the slot has used. Each added event takes a new number, and so changes the sum.
 --
 -- The basis does not change when a stored event gets another state, for example when a parked event is queued for a retry.
--- The bookmarks remain correct, because the event keeps its commit time, and does not change from held to spilled or back.
+-- Such a change cannot put the event before a bookmark, because the event keeps its commit time, and never changes from
+-- held to spilled or back.
 CREATE FUNCTION outbox_held_basis(is_spilled boolean) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -2,19 +2,20 @@
 -- checks that the insert arrives through the slot. The connector drops the probe instead of publishing it.
 --
 -- The result "probe" is the ID of the row. If the table accepts no probe, "refusal" gives the reason instead. Both are NULL
--- if a later attempt may succeed, for example because the table was locked.
+-- if no probe was written but a later attempt may succeed, for example because the table was locked.
 --
 -- 1. The function writes nothing if the slot is not registered for this outbox, or if outbox_slot_check reports a fault of
---    the slot. The one exception is the fault probe_lost, which means that an earlier probe did not arrive. The function
---    then does write a probe, because its arrival would show that the fault has ended.
--- 2. The function returns a refusal if the table or one of its partitions has a rule, or has a trigger for INSERT or DELETE
---    other than outbox_notify. Such triggers and rules would run for the probe, and could pass it on as an event. In
---    pg_trigger.tgtype, the bit with the value 4 stands for INSERT, and the bit with the value 8 for DELETE.
+--    the slot. The one exception is the fault probe_lost, which means that an earlier probe did not arrive. Despite that
+--    fault, the function writes a new probe, because the arrival of the new probe would show that the fault has ended.
+-- 2. The function returns a refusal if the table or one of its partitions has a rule, or has a trigger for INSERT or
+--    DELETE. Such triggers and rules would run for the probe, and could pass it on as an event. The trigger outbox_notify
+--    is allowed, because it only wakes a polling relay. In pg_trigger.tgtype, the bit with the value 4 stands for INSERT,
+--    and the bit with the value 8 for DELETE.
 -- 3. The function inserts the probe with an aggregate ID that belongs to the slot's shard.
 --
--- An ordinary insert takes the column "position" from the outbox's sequence. The connector writes a probe when it sees that
--- this sequence has advanced although no rows have arrived. If a probe advanced the sequence too, it would cause another
--- probe. The probe therefore gets the position 0.
+-- The probe has 0 in the column "position", whereas an ordinary insert takes that value from the outbox's sequence. The
+-- connector watches this sequence, and writes a probe when the sequence has advanced although no rows have arrived. If a
+-- probe advanced the sequence too, each probe would make the connector write another one.
 CREATE FUNCTION outbox_cdc_probe(slot text, outbox regclass, OUT probe uuid, OUT refusal text)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,13 +1,14 @@
--- Keeps the relay from publishing a fallback row after an operator has discarded or corrected the row's event. After a
--- correction, only the corrected version may be published. outbox_resolve_held and outbox_resume_repaired call this
--- function.
+-- Keeps the relay from publishing the original of an event that an operator has discarded or corrected, if that event was a
+-- fallback row. After a correction, only the corrected version may be published. outbox_resolve_held and
+-- outbox_resume_repaired call this function.
 --
 -- The table outbox_held_discards lists the discarded and corrected events. For each one that was a fallback row, the
 -- function deletes the two things that could make the relay send the original:
 --
--- 1. The row's "flag", which is the entry in outbox_fallback that tells the relay to publish the row.
--- 2. A duplicate of the event in outbox_held. The slot can also deliver the insert of a fallback row. After a restart, the
---    relay may have read that insert, and queued it behind the fallback row. The duplicate is kept if an operator has
+-- 1. The row's entry in outbox_fallback. This entry is called a "flag", and tells the relay to publish the row.
+-- 2. A duplicate of the event in outbox_held. A fallback row can reach the relay twice: the relay reads the row from the
+--    outbox table, and the slot can also deliver the row's insert. After a restart, the relay may have read that insert,
+--    and queued it in outbox_held behind the fallback row. The function keeps such a duplicate only if an operator has
 --    corrected the duplicate itself. The comments below call the duplicate a "copy", but it is not a safety copy.
 --
 -- The caller has locked the slot's row in outbox_held_slots, so that no relay stores another duplicate meanwhile.

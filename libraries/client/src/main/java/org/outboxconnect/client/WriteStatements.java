@@ -45,10 +45,9 @@ final class WriteStatements {
   }
 
   /**
-   * Returns a copy that skips the advisory lock of some aggregates, for example because an outer
-   * transaction of the caller already holds their locks.
+   * Returns a copy of this object that does not lock certain aggregates. A caller needs such a copy if, for example, its outer transaction already holds the advisory locks of those aggregates.
    *
-   * @param held whether to skip the lock of the aggregate with this type and ID
+   * @param held receives an aggregate's type and ID, and returns true if that aggregate must not be locked
    */
   WriteStatements withoutLocks(BiPredicate<String, String> held) {
     return new WriteStatements(writes, locksAggregates, isHeld.or(held));

@@ -10,9 +10,7 @@ import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.internal.jdbc.ManagedSavepoint;
 
 /**
- * Recognizes a record that an earlier release has applied under a truncated ID. Releases up to
- * 0.7.0 dropped digits of some IDs when they parsed them as UUIDs; see {@link
- * RecordIds#truncatedUuid}.
+ * Recognizes a record that an earlier release has already applied, but has recorded in the inbox under a truncated ID. Some IDs resemble a UUID, but their groups of digits have unusual lengths. Releases up to 0.7.0 parsed such an ID as a UUID, and dropped the digits that did not fit. The result is the <i>truncated ID</i>; see {@link RecordIds#truncatedUuid}.
  */
 public final class TruncatedIds {
 
@@ -28,9 +26,7 @@ public final class TruncatedIds {
       throws SQLException {
     if (Backend.of(connection) instanceof StandardBackend) {
       // On databases other than PostgreSQL, undo the insert by deleting the row, not with a
-      // savepoint. After a rollback to a savepoint,
-      // MySQL's InnoDB would hold a gap lock until the transaction that processes the record
-      // commits.
+      // savepoint. After a rollback to a savepoint, MySQL's InnoDB would keep a gap lock, which blocks other inserts, until the consumer's transaction commits.
       boolean isNew = inbox.record(connection, id) == InboxOutcome.FIRST_TIME;
       if (isNew) {
         inbox.remove(connection, List.of(id));

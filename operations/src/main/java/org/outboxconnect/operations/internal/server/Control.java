@@ -10,7 +10,7 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Times;
 
-/** Stops and resumes connectors, and waits for conditions. */
+/** Lets an {@code outboxctl} command stop and resume connectors, and wait for conditions. */
 public record Control(Context context, Duration timeout) {
 
   /** Waits until a condition is true. Returns false if the timeout expires first. */
@@ -64,8 +64,7 @@ public record Control(Context context, Duration timeout) {
   }
 
   /**
-   * Refuses the command unless the connector is stopped. Another program, such as the Strimzi
-   * operator, can restart a connector that the command has stopped.
+   * Throws a {@link CommandException} unless the connector is stopped. The check is needed even after {@link #stop}, because another program, such as the Strimzi operator, can restart the connector.
    */
   public void requireStopped(String name) {
     if (!isStopped(name)) {

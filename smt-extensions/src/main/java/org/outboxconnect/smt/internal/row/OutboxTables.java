@@ -38,8 +38,7 @@ public final class OutboxTables {
   }
 
   /**
-   * Classifies the record as an insert into an outbox, as another change of an outbox, or as not a
-   * change of a table.
+   * Classifies a record as one of three kinds: an insert into an outbox, another change of an outbox, or a record that describes no table change.
    *
    * @throws DataException for a captured change of a table that is not an outbox; the message names
    *     that table. Without this exception, the mistake would go unnoticed: the task would stay
@@ -74,11 +73,9 @@ public final class OutboxTables {
   }
 
   /**
-   * Whether the operation adds a row. A row that Debezium has read during a snapshot of the table
-   * (operation {@code r}) counts as an insert. The user has asked for that snapshot, and Debezium's
-   * EventRouter transform routes such a row like an insert. If the row did not count as an insert,
-   * it would end up on Debezium's topic for the table, where no event consumer sees it. If a
-   * snapshot sends an event again, consumers detect the duplicate by its ID.
+   * Whether the operation adds a row. Besides an insert (operation {@code c}), that includes a row that Debezium has read during a snapshot of the table (operation {@code r}).
+ *
+ * <p>A snapshot's rows are published as events because the user has asked for the snapshot, and because Debezium's EventRouter transform also treats them as inserts. The rows would otherwise end up on Debezium's topic for the table, where no event consumer sees them. If a snapshot contains an event that was already published, consumers detect the duplicate by its ID.
    */
   private static boolean isInsert(String operation) {
     return operation.equals("c") || operation.equals("r");

@@ -10,10 +10,9 @@ import org.outboxconnect.connect.internal.cdc.store.Moment;
 
 /**
  * Finds the tables that have nothing to do with an outbox, so that Debezium does not load them.
- * Debezium reads the definition of every table that passes its filter, which is slow and fails for
- * some tables. The unrelated tables go into Debezium's exclude list. The alternative, an include
- * list of the outboxes, would miss an outbox that is added, renamed or dropped while its events are
- * in the slot.
+ * Debezium reads the definition of every table that passes its filter. Reading the definitions is slow, and fails for some tables.
+ *
+ * <p>The unrelated tables go into Debezium's exclude list. An include list of the outboxes would not work, because it names only the outboxes that exist when the list is made. It would miss an outbox that is added, renamed or dropped while that outbox's events are in the slot.
  */
 final class UnrelatedTables {
 
@@ -58,8 +57,7 @@ final class UnrelatedTables {
   }
 
   /**
-   * Escapes a table's name for a regular expression. Special characters are written as code points,
-   * including commas, at which Debezium splits the list.
+   * Escapes a table's name for a regular expression. Special characters are written as code points. So are commas, because Debezium splits its exclude list at each comma.
    */
   private static String escaped(String name) {
     return name.codePoints()

@@ -17,12 +17,11 @@ import org.outboxconnect.contract.internal.Tracestate;
 
 /**
  * The trace headers that one call of the writer adds to its events. They are the W3C headers {@code
- * traceparent}, {@code tracestate} and {@code baggage}. A header is included only if its value is
- * well-formed, and the last two are included only together with {@code traceparent}. If the caller
+ * traceparent}, {@code tracestate} and {@code baggage}. A header is included only if its value is well-formed. Without a {@code traceparent}, the other two headers are not included either. If the caller
  * has set any of these headers on an event, none of them is added to that event.
  *
  * @param members the trace headers, each as a member of a JSON object in the form {@code
- *     "name":"value"}. The most important header comes first. The list is empty if there is no
+ *     "name":"value"}. They are in the order of their importance: {@code traceparent}, {@code tracestate}, {@code baggage}. The list is empty if there is no
  *     context
  */
 public record TraceContext(List<String> members) {
@@ -36,7 +35,7 @@ public record TraceContext(List<String> members) {
   }
 
   /**
-   * Creates a context from the valid values. If there is no valid {@code traceparent}, the context
+   * Creates a context from those of the given values that are well-formed. If there is no well-formed {@code traceparent}, the context
    * is empty, because the other two headers only supplement the {@code traceparent}.
    *
    * @param values the header values, by lowercase name
@@ -70,11 +69,10 @@ public record TraceContext(List<String> members) {
   }
 
   /**
-   * Adds the trace headers to an event's headers, unless {@code names}, the event's own header
-   * names, already include a trace header. Trace headers that would exceed the size limit are left
-   * out, the least important first, because tracing must not make an event fail.
+   * Adds the trace headers to an event's headers, unless the event already has a trace header. Tracing must not make an event fail by exceeding the size limit of its headers. If the trace headers do not all fit, this method therefore leaves some out, the least important first.
    *
-   * @param room the bytes by which the headers may still grow, in jsonb text output
+   * @param names the names of the event's own headers
+ * @param room the number of bytes by which the headers may still grow. Their size is measured in the text that PostgreSQL outputs for a jsonb value
    */
   public HeadersJson addTo(HeadersJson headers, Set<String> names, int room) {
     if (members.isEmpty() || names.stream().anyMatch(HeaderNames::isTracing)) {

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** libpq's connection parameters: their environment variables and their names in pgjdbc. */
+/** Reads libpq's connection parameters from environment variables, and translates them into the parameters of pgjdbc, the PostgreSQL JDBC driver. */
 final class Parameters {
 
   /**
@@ -72,7 +72,7 @@ final class Parameters {
     return found;
   }
 
-  /** Returns the pgjdbc parameters as {@code name=value}, except for those in {@code present}. */
+  /** Translates libpq parameters into pgjdbc parameters of the form {@code name=value}. The result omits the pgjdbc parameters that the URL already has, whose names are in {@code present}. */
   static List<String> toJdbc(Map<String, String> parameters, Set<String> present) {
     Map<String, String> jdbc = new TreeMap<>();
     parameters.forEach(

@@ -6,22 +6,15 @@ import java.util.stream.DoubleStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forecasts when a slot will reach a limit that would invalidate it, remove it or stop its server.
- * A limit restricts either the amount of WAL or the time for which the slot may be inactive; see
- * {@link Headroom}.
+ * Forecasts when a slot will reach a limit. At such a limit, the slot is invalidated or removed, or its server stops. A <i>WAL limit</i> restricts the amount of WAL, and a <i>time limit</i> restricts how long the slot may be inactive; see {@link Headroom}.
  *
- * @param outageBudgetSeconds how long the slot's consumer may be down, starting now, before the
- *     slot reaches a limit. It is infinity if the server writes no WAL, and null if no limit is
+ * @param outageBudgetSeconds how long the slot would take to reach a limit if its consumer stopped now. It is infinity if the server writes no WAL, and null if no limit is
  *     known or the rate of WAL is unknown. Even a healthy slot has a finite budget if it has a
  *     limit, so use this figure for capacity planning, not for paging on-call.
- * @param timeToExhaustionSeconds the time until the slot actually reaches a limit. Unlike the
- *     outage budget, it considers a limit on WAL only while the slot is not catching up, and a
- *     limit on time only while the slot is inactive. It is infinity if the slot is catching up and
- *     no limit on time is counting down. It is null if unknown. Use this figure for paging.
+ * @param timeToExhaustionSeconds how long the slot will take to reach a limit if it stays in its current state. A WAL limit counts only while the slot is stuck, which means that its consumer is failing to catch up. A time limit counts only while the slot is inactive. The value is infinity if the slot is not stuck and no time limit is counting down, and null if it is unknown. Use this figure for paging.
  * @param limit the limit that is reached first; null if unknown
  * @param lowConfidence whether the server's rate of WAL has been observed for less than a day
- * @param batchExceedsRoom whether the server wrote more WAL in the busiest hour of the last day
- *     than it can still write before the slot reaches a limit
+ * @param batchExceedsRoom whether the WAL that the server wrote in the busiest hour of the last day exceeds the slot's remaining headroom in bytes
  */
 public record Forecast(
     @Nullable Double outageBudgetSeconds,
@@ -33,7 +26,7 @@ public record Forecast(
   /**
    * Computes the forecast from a slot's headroom and the server's WAL load.
    *
-   * @param stuck whether the slot is not catching up
+   * @param stuck whether the slot's consumer is failing to catch up
    */
   public static Forecast of(Headroom headroom, WalLoad load, boolean stuck) {
     Headroom.Room room = headroom.room();

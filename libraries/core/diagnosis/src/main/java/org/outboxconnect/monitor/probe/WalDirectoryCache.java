@@ -45,9 +45,7 @@ final class WalDirectoryCache {
   }
 
   /**
-   * Discards the cached result when the connection is closed, because the next connection may reach
-   * another server. Reconnecting does not trigger a new measurement, so the size stays unknown
-   * until the interval has passed.
+   * Discards the cached result. This method is called when the database connection is closed, because the next connection may reach another server. The next measurement is not brought forward, so the size stays unknown until the current interval has passed.
    */
   void forget() {
     if (last != null) {

@@ -24,13 +24,12 @@ import org.outboxconnect.schema.internal.OutboxProblem;
  * Diagnoses one outbox.
  *
  * @param outbox what the monitor's poll found about the outbox
- * @param estimate the age of its oldest undelivered event, as {@code Unpublished.oldest} computes
+ * @param estimate the age of the outbox's oldest undelivered event, as {@code Unpublished.oldest} computes
  *     it; null if unknown
- * @param slots the slots that relay it
- * @param limits the thresholds
- * @param connector the connector that relays it; null if it is unknown or there are several
- * @param commands formats the commands that diagnoses recommend, with the addresses of its database
- *     and connector
+ * @param slots the slots from which the outbox's events are read
+ * @param limits the thresholds above which the monitor reports a problem
+ * @param connector the connector that publishes the outbox's events; null if the connector is unknown, or if there are several
+ * @param commands formats the commands that a diagnosis recommends to the operator. It fills in the addresses of the outbox's database and connector
  */
 public record OutboxRules(
     OutboxSample outbox,
@@ -142,13 +141,9 @@ public record OutboxRules(
   }
 
   /**
-   * Returns the longest time for which a slot of this outbox has had no connector. That time serves
-   * as an estimate of the delay. If the relay reports its real progress through heartbeats, no
-   * estimate is needed, and the result is empty.
+   * Returns how long this outbox's slot has had no connector. If there are several such slots, the longest time is returned. That time serves as a measure of the outbox's delay. The result is empty if the relay reports its real progress through heartbeats, because the delay is then known.
    *
-   * <p>Normally only the slots that have unconfirmed WAL are considered. In the one-table setup,
-   * every slot without a connector is considered, because a single waiting event can be too small
-   * to show as lag.
+   * <p>A slot is normally ignored if its lag is zero. However, a very small amount of unconfirmed WAL also counts as zero lag, so a single waiting event can go unnoticed. In the one-table setup, a slot without a connector therefore counts even if its lag is zero.
    */
   private Optional<Duration> disconnected() {
     return outbox.progress().isPresent()
@@ -254,10 +249,7 @@ public record OutboxRules(
       return Optional.empty();
     }
 
-    // A polling connector of an older release does not enter itself in the registry, so the
-    // database wrongly reports that its outbox lacks a working slot. A problem that calls for slot
-    // recovery is therefore ignored if the outbox may have such a connector and its events are on
-    // time.
+    // A polling connector of an older release does not enter itself in the registry. The database then does not know that the outbox is polled, and wrongly reports that the outbox lacks a working slot. So ignore a problem that calls for slot recovery if the outbox may have such a connector and no events are late.
     boolean maybePolled =
         outbox.watch().slot() == null && status.relay().equals("unknown") && !late;
     boolean reportedForSlot =

@@ -22,7 +22,7 @@ import org.outboxconnect.client.consumer.internal.processing.PartitionWindow.Ent
  * records of different keys in parallel. It has no threads, clock or I/O, so that a simulation can
  * test it. Not thread-safe.
  *
- * <p>The table {@code inbox_progress} stores the offset up to which each partition is finished. The
+ * <p>For each partition, the table {@code inbox_progress} stores the offset up to which all records are finished. The
  * table has <em>passed</em> a record when the partition's offset in the table is beyond that
  * record. A <em>checkpoint</em> is an offset that the table is known to have reached.
  *
@@ -47,14 +47,12 @@ import org.outboxconnect.client.consumer.internal.processing.PartitionWindow.Ent
 final class KeyScheduler<R> {
 
   /**
-   * A partition is not read further while it has this many ready records for each thread. A record
-   * is ready if it could run ahead at once.
+   * The number of ready records per thread at which the consumer stops reading a partition. A record is <em>ready</em> if it may run ahead, and waits only for a free thread.
    */
   private static final int READY_PER_THREAD = 4;
 
   /**
-   * Each partition has an equal share of the memory {@link Limit}. A partition may use this
-   * fraction of its share even if the other partitions have used up the whole limit.
+   * The fraction of a partition's share of the memory {@link Limit} that the partition may always use, even if the other partitions have used up the whole limit.
    */
   private static final double RESERVE = 0.1;
 
@@ -74,7 +72,7 @@ final class KeyScheduler<R> {
 
   enum Mode {
     AHEAD,
-    /** A record that has failed ahead runs ahead again. */
+    /** The record runs ahead again, after it has failed while running ahead. */
     RETRY_AHEAD,
     TURN,
     /**
@@ -97,7 +95,7 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * A record that may run now. The {@code predecessors} are earlier records of the same key.
+   * A record that may run now. The {@code predecessors} are earlier records of the same key that have finished, and so should have inbox rows.
    *
    * <p>A restore of the database can undo the work of earlier records. To detect that, the record's
    * transaction checks that {@code inbox_progress} is still at or beyond the offset {@code
@@ -117,8 +115,7 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * A sequence of {@code count} finished records of one partition, which {@code inbox_progress} may
-   * pass by advancing to the offset {@code end}. The caller may advance the table only if the
+   * A sequence of {@code count} finished records of one partition that {@code inbox_progress} has not passed yet. The caller makes the table pass them by storing the offset {@code end}. The caller may do so only if the
    * table's offset is still at or beyond {@code checkpoint}, and the inbox still has a row for each
    * record in {@code rows}. As for a {@link Task}, these checks detect a restore of the database.
    */
@@ -134,13 +131,8 @@ final class KeyScheduler<R> {
    *
    * @param committable the offset that may be committed
    * @param position the next offset to read
-   * @param interruptedTo the end of the range of offsets that were being processed during a crash,
-   *     or 0 if there is no such range
-   * @param countedTo the offset after the last record whose attempts must be counted in advance, or
-   *     0 if there is no such record. This applies to unfinished records that were being processed
-   *     during a crash, and to a record that waits for its next attempt. The consumer that gets the
-   *     partition next counts each attempt of these records before it calls the handler, so that an
-   *     attempt counts even if it crashes the process
+   * @param interruptedTo the end of the range of interrupted records, or 0 if there is no such range. A record is <em>interrupted</em> if it may have been running when a consumer's process crashed
+   * @param countedTo the offset below which the partition's next consumer has to count each attempt before it calls the handler. An attempt then counts even if it crashes the process. The offset covers the unfinished interrupted records, and a record that has used an attempt and waits for another. It is 0 if there are no such records
    */
   record Standing(
       long committable, long checkpoint, long position, long interruptedTo, long countedTo) {}
@@ -235,9 +227,7 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Whether a partition should be read. A partition stays paused until a tenth of its share of the
-   * {@link Limit} is free, because polled records that do not fit into the share have to be fetched
-   * again.
+   * Whether a partition should be read. Polled records that do not fit into the partition's share of the {@link Limit} are dropped, and have to be fetched again. To make that less frequent, a partition stays paused until a tenth of its share is free.
    */
   boolean wantsRecords(TopicPartition partition) {
     PartitionWindow<R> window = windows.get(partition);
@@ -372,9 +362,7 @@ final class KeyScheduler<R> {
    * Starts a redrive if no turn is running and a thread is free. The redrive counts as a turn, so
    * no record gets a turn, or becomes a dead letter, until the redrive ends.
    *
-   * <p>This matters if a dead letter blocks its key, because the later records of that key then
-   * become dead letters too. If turns continued during the redrive, a busy key would get new dead
-   * letters as fast as the redrive applies the old ones.
+   * <p>A dead letter can block its key. Each later record of that key then becomes a dead letter too, when its turn comes. If turns continued during the redrive, a busy key would get new dead letters as fast as the redrive applies the old ones.
    */
   boolean startRedrive() {
     if (isTurnTaken || running >= threads) {
@@ -467,9 +455,7 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Returns the finished records that {@code inbox_progress} may pass now. Each call returns the
-   * same records again until they are reported with {@link #passed}. The caller must therefore
-   * finish processing one returned list before it processes the result of another call.
+   * Returns the finished records that {@code inbox_progress} may pass now. Each call returns a record again until the caller has reported the record to {@link #passed}, so the results of two calls can overlap. The caller must therefore finish processing one result before it processes another.
    */
   List<Pass<R>> passes() {
     List<Pass<R>> passes = new ArrayList<>();

@@ -49,9 +49,7 @@ final class IdempotentContainer {
   final Map<Method, InboxBinding> bindings;
 
   /**
-   * The listener's <i>main container</i>, which reads the listener's original topics. This field is
-   * set only if this container reads a retry or dead-letter topic, and is null in the main
-   * container itself.
+   * The listener's <i>main container</i>, or null if this is the main container. A listener with retry topics has several containers. The main container reads the listener's original topics, and the other containers read its retry and dead-letter topics.
    */
   final @Nullable IdempotentContainer main;
 
@@ -77,8 +75,7 @@ final class IdempotentContainer {
   }
 
   /**
-   * Removes the proxy of the container's advice chain from a listener. The container applies that
-   * chain to each listener that it is given, so the advice would run twice if the proxy stayed.
+   * Returns the listener inside the proxy that the container has put around it. A container with an advice chain wraps each listener that it is given in such a proxy. {@link #install} gives the container a new listener, which calls the old one. If the old listener kept its proxy, the advice would run twice.
    */
   private Object unproxied(Object listener) {
     ContainerProperties properties = container.getContainerProperties();
@@ -100,8 +97,7 @@ final class IdempotentContainer {
   }
 
   /**
-   * Replaces the container's listener with a wrapper from {@link ListenerAdapters}, which makes the
-   * records of each call available to {@link InboxAdvice}. That advice writes their inbox rows.
+   * Replaces the container's listener with a wrapper from {@link ListenerAdapters}. The wrapper makes the records of each call available to {@link InboxAdvice}, which writes the inbox rows for those records.
    */
   void install() {
     SpringInternals.CONSUMER_FACTORY.verify();
@@ -154,11 +150,9 @@ final class IdempotentContainer {
   }
 
   /**
-   * Returns the position that a record had before any move to a retry topic. Spring Kafka stores
-   * that position in retry headers.
+   * Returns the position at which the listener first read a record. If Spring Kafka has moved the record to a retry topic, it has stored that position in the record's retry headers.
    *
-   * <p>Retry headers can also belong to another listener, because a record keeps them if it is
-   * forwarded to another topic. This method therefore trusts the headers only if they name a topic
+   * <p>A record keeps its retry headers when it is forwarded to another topic, so the headers may come from the retries of a different listener. This method therefore trusts the headers only if they name a topic
    * of the main container. Otherwise, it returns the record's current position.
    */
   Origin originOf(ConsumerRecord<?, ?> record) {
@@ -200,11 +194,9 @@ final class IdempotentContainer {
   }
 
   /**
-   * Describes what this container reads, once for each of its methods whose inbox is in an SQL
-   * database. Before old inbox rows are pruned, these descriptions are used to check that Kafka
-   * cannot redeliver the records. If the container has no consumer group, its descriptions name a
-   * placeholder group. The check then treats the container like a group that has no committed
-   * offsets.
+   * Returns descriptions of this container's consumer group and topics. There is one description for each {@code @Idempotent} method whose inbox is in an SQL database. Before old inbox rows are pruned, the pruner uses the descriptions to check that Kafka cannot redeliver the records of those rows.
+ *
+ * <p>If the container has no consumer group, the descriptions name a placeholder group. The pruner then treats the container like a group that has no committed offsets.
    */
   List<IdempotentConsumers.Reader> readers() {
     List<IdempotentConsumers.Reader> readers = new ArrayList<>();

@@ -142,9 +142,7 @@ final class ListenerAdapters {
           // The exception names no record of this batch, so the whole batch counts as failed.
           throw new ListenerExecutionFailedException(e.getMessage(), partial.getCause());
         }
-        // The rollback has also undone the changes of the records that precede the failed record.
-        // But the container's error handler will commit the offsets of those records, so they would
-        // be lost. To prevent that, call the listener again for those records.
+        // The failure has rolled back the transaction of the whole batch, including the changes for the records before the failed record. The container's error handler will nevertheless commit the offsets of those earlier records, so Kafka will not redeliver them. Call the listener again for the earlier records, so that they are not lost.
         applyAgain(records, delivery.polledBefore(List.of(failed)), acknowledgment, consumer);
         throw new ListenerExecutionFailedException(
             e.getMessage(),
@@ -188,10 +186,7 @@ final class ListenerAdapters {
   }
 
   /**
-   * The acknowledgment for a second call of a batch listener. If one record of a batch fails or
-   * gets a {@code nack}, the whole transaction rolls back, and the records before that record are
-   * applied again in a second call. They count as acknowledged even if the listener does not
-   * acknowledge them, because Spring Kafka treats them that way.
+   * The acknowledgment for a second call of a batch listener. Suppose that a batch has the records A, B and C, and that C fails or gets a {@code nack}. The whole transaction rolls back, so {@link ForBatches} calls the listener a second time with A and B. Spring Kafka regards the records before C as acknowledged. In the second call, A and B therefore count as acknowledged even if the listener does not acknowledge them.
    */
   static final class Implied extends Ignored {}
 }
