@@ -1,36 +1,42 @@
--- Holds the settings and the progress of each adoption. An adoption makes a trigger forward the inserts of an application's
--- own table (source_table) to an outbox (outbox_table). The procedure outbox_adopt writes these rows. The previous relay is
--- the program that published the table before the adoption. The marker is the column in which the table records that a row
--- is published.
+-- Holds the settings and the progress of each adoption. In an adoption, a trigger forwards the inserts of an application's
+-- own table (source_table) to an outbox (outbox_table). The procedure outbox_adopt sets up an adoption, and writes its row
+-- in this table.
+--
+-- The comments in this file use these terms:
+-- - The "previous relay" is the program that published the adopted table's rows before the adoption.
+-- - The "backlog" consists of the events that the previous relay had not published.
+-- - The "marker" is the column of the adopted table that shows whether a row has been published.
+-- - The "list" is the table outbox_adoption_rows, which can hold the IDs of the forwarded rows.
+-- - A "derived UUID" is the event ID for a row whose own ID is not a UUID. It is a hash of the row's ID and the adoption's
+--   ID.
 --
 -- These columns need an explanation:
--- - id: The adoption's ID. Its first eight characters are part of the name of the generated trigger function. It is also
---   the namespace of derived UUIDs: if a row of the adopted table has an ID that is not a UUID, the event's UUID is a hash
---   of the row's ID and the adoption's ID.
--- - backlog: Says where the events were that the previous relay had not published: in the "table", or in the "slot" named
---   in slot_name. "none" means that no existing row was to be sent.
--- - state: In the state "queueing", the trigger writes new events to outbox_adoption_queue, and the backlog has yet to be
---   queued. In "draining", the queued events are being moved to the outbox. In "done", the trigger writes directly to the
---   outbox.
+-- - id: The adoption's ID. It is the namespace of the derived UUIDs, and its first eight characters are part of the name of
+--   the generated trigger function.
+-- - backlog: Where the backlog was: in the adopted table ("table"), or in the slot that slot_name names ("slot"). "none"
+--   means that no existing row was to be sent.
+-- - state: The adoption's phase. In the state "queueing", the trigger writes new events to outbox_adoption_queue, and the
+--   backlog has yet to be added to that queue. In "draining", the queued events are being moved to the outbox. In "done",
+--   the trigger writes directly to the outbox.
 -- - source_schema and source_name: The name that the adopted table had at the last call of outbox_adopt. source_table holds
 --   only the OID. If the name later belongs to a table with a different OID, that table has replaced the adopted one.
 -- - waiting: The user's SQL condition for the rows to send. If it is NULL, the adoption sends the existing rows whose
 --   marker is not set, and every later insert. A row that is to be sent is called a waiting row.
 -- - order_by, send_updates and send_early: The arguments of outbox_adopt with these names. order_by lists the columns by
 --   which the existing rows are sorted. If send_updates is true, an update of a waiting row is sent as an event. If
---   send_early is true, the user accepts that a row which is scheduled for later is sent at once.
--- - tracking: Says how the adoption records that a row has been forwarded. With "marker", it sets the row's marker. With
---   "list", it adds the row's ID to the table outbox_adoption_rows, which is called the list. With "none", it records
---   nothing.
+--   send_early is true, the user accepts that a row is sent at once even if the application has scheduled it for later.
+-- - tracking: How the adoption records that a row has been forwarded. With "marker", it sets the row's marker. With "list",
+--   it adds the row's ID to the list. With "none", it records nothing.
 -- - presumed_sent: An SQL condition for existing rows that are treated as already sent. The adoption adds them to the list
 --   without sending them, and then clears this column.
--- - has_gap: True while outbox_adopt repairs an adoption whose trigger was missing for a while. During that time, the
---   application may have deleted a listed row and reused its ID for a new event. An ID on the list then does not prove that
---   the current row was forwarded.
+-- - has_gap: True while outbox_adopt repairs an adoption whose trigger was missing for a while. The trigger normally
+--   removes a deleted row's ID from the list. While the trigger was missing, the application may have deleted a listed row
+--   and reused its ID for a new event. An ID on the list therefore does not prove that the current row was forwarded.
 -- - is_salted: If it is true, a derived UUID depends on the row's contents as well as its ID. A new event with a reused ID
 --   then gets a different UUID.
 -- - trigger_version: 1 if the trigger was generated before migration V13 of the outbox schema, and 2 otherwise. A trigger
---   of version 2 must be in the state ENABLE ALWAYS; see outbox_adoption_has_triggers.
+--   of version 2 must be in the state ENABLE ALWAYS. If it is not, outbox_adoption_has_triggers assumes that the trigger
+--   has been disabled at some time, and may have missed inserts.
 CREATE TABLE outbox_adoptions (
   source_table     regclass NOT NULL,
   outbox_table     regclass NOT NULL,
@@ -103,10 +109,11 @@ COMMENT ON TABLE outbox_adoption_queue IS 'Private: the events of a table whose 
 -- published in the table itself. source_id is the row's ID in the adopted table. The trigger and outbox_adopt add the
 -- entries. When a row is deleted from the adopted table, the trigger deletes its entry.
 --
--- The column "fingerprint" helps to detect a reused ID: a row with a listed ID but a different fingerprint can be a new
--- event. A fingerprint consists of three hashes. The first covers the row's key (the aggregate ID) and event type, the
--- second covers its creation time, and the third covers its payload. An entry whose fingerprint is NULL stands for an
--- inserted row that was not forwarded, because it did not meet the condition in outbox_adoptions.waiting.
+-- The column "fingerprint" holds three hashes of the row. The first covers the row's key (the aggregate ID) and event type,
+-- the second covers its creation time, and the third covers its payload. The fingerprint helps to detect a reused ID: a row
+-- with a listed ID but a different fingerprint can be a new event. The list also has entries for inserted rows that were
+-- not forwarded, because they did not meet the condition in outbox_adoptions.waiting. The fingerprint of those entries is
+-- NULL.
 CREATE TABLE outbox_adoption_rows (
   adoption_id uuid NOT NULL,
   source_id   text COLLATE "C" NOT NULL,
@@ -123,11 +130,11 @@ COMMENT ON COLUMN outbox_adoption_rows.fingerprint IS
   'Hashes of the row''s key and type, creation time, and payload, which reveal a reused ID. NULL if the row was inserted, but was not waiting.';
 
 -- Holds JSON copies of the rows that the trigger of an adopted table could not forward. The copies stay until an operator
--- calls outbox_adopt again with the missing information. There are two kinds:
+-- calls outbox_adopt again and supplies the missing information. The trigger stores a copy in two cases:
 -- - An inserted row does not fit the mapping from the table's columns to the fields of an event, for example because a
---   column was renamed. outbox_adopt needs the new mapping.
--- - An update has changed the event of a row (is_update). outbox_adopt needs the argument send_updates, which says whether
---   updates are sent or ignored.
+--   column was renamed. The operator must supply the new mapping.
+-- - An UPDATE has changed a part of the row's event, such as the payload (is_update is true). The operator must supply the
+--   argument send_updates, which decides whether updates are sent or ignored.
 CREATE TABLE outbox_adoption_held (
   adoption_id uuid NOT NULL,
   held_order  bigint GENERATED ALWAYS AS IDENTITY,

@@ -3,20 +3,20 @@
 -- function. new_start is the point to store, of_subject names the kind of scan, and of_scope names the outbox, shard or
 -- slot.
 --
--- A scan that starts at the bookmark would miss a row that was later added before that point. Each bookmark is therefore
--- stored with a "basis" (current_basis), which is a value that changes whenever such a row may have been added. Readers
--- ignore the bookmark once the basis has changed.
+-- A row can later be added in the part of the table that the bookmark skips, and a scan from the bookmark would miss that
+-- row. Each bookmark is therefore stored with a "basis" (current_basis). The basis is a value that changes whenever a row
+-- may have been added in the skipped part. Readers ignore the bookmark once the basis has changed.
 --
--- The caller must read the basis first, and then run the scan that finds new_start. Suppose that a row is added before
--- new_start during that scan. The basis that the caller has read is then already outdated, so readers ignore the bookmark
--- and do not miss the row.
+-- The caller must read the basis first, and then run the scan that finds new_start. Suppose that a row is added in the
+-- skipped part while that scan runs. The basis changes, but the bookmark is stored with the earlier basis. Readers
+-- therefore ignore the bookmark, and do not miss the row.
 --
 -- A bookmark also expires after some minutes (see outbox_bookmark). The argument "renews" decides what happens to an
 -- existing bookmark that has the same basis and has not expired:
 -- - If "renews" is true, the bookmark's lifetime starts again.
--- - If "renews" is false, the bookmark keeps its time of expiry, and the function writes it only if new_start differs from
---   the stored point. Needless writes are avoided because each write leaves an old version of the row, which VACUUM cannot
---   remove while a long-lived snapshot exists.
+-- - If "renews" is false, the bookmark keeps its time of expiry, and the function updates the bookmark only if new_start
+--   differs from the stored point. The function avoids needless updates because each one leaves an old version of the row,
+--   which VACUUM cannot remove while a long-lived snapshot exists.
 CREATE FUNCTION outbox_set_bookmark(of_subject text, of_scope text, current_basis text, new_start numeric, renews boolean) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,16 +1,18 @@
--- Stores safety copies of events that have been decoded from a slot, and returns the number of copies stored. outboxctl
--- spill calls it when it cannot advance the slot, so that the events survive if the slot is lost.
+-- Stores safety copies of events that have been decoded from a slot, and returns the number of copies stored. The command
+-- "outboxctl spill" calls this function when the command cannot advance the slot. The copies let the events survive if the
+-- slot is lost.
 --
--- "of_outbox" is the OID of the outbox. The four arrays are parallel, and have one element for each event:
+-- "of_outbox" is the OID of the outbox, and "end_lsn" is an LSN by which all the given events have committed. The four
+-- arrays are parallel, and have one element for each event:
 -- - lsns: the event's LSN.
--- - micros: its commit time, in microseconds since 1970.
+-- - micros: the event's commit time, in microseconds since 1970.
 -- - is_message: whether the event is a logical decoding message instead of a row.
 -- - contents: the content of the message, or for a row a JSON object with the text of each column.
 --
--- An event is not copied if its row is still in the outbox, as a RETAINED row is. Nor is it copied if its writer has
--- already stored a safety copy in outbox_copies. A writer stores its copy with an LSN that lies between the event's LSN and
--- the commit of the event's transaction. All the given events have committed by the LSN "end_lsn". To find the writers'
--- copies, the function therefore has to search only from the first event's LSN to "end_lsn".
+-- An event needs no copy if its row is still in the outbox, as a RETAINED row is. Nor does it need one if its writer has
+-- already stored a safety copy in outbox_copies. The LSN of a writer's copy lies between the event's LSN and the commit of
+-- the event's transaction. The function therefore searches for the writers' copies only between the first event's LSN and
+-- "end_lsn".
 CREATE FUNCTION outbox_cdc_copy(
   slot text, publication text, of_outbox bigint, lsns bigint[], micros bigint[], end_lsn bigint, is_message boolean[], contents bytea[])
 RETURNS bigint

@@ -1,14 +1,14 @@
--- Returns whether there are safety copies of events that a slot can no longer deliver. admin/3_slot.sql calls this function
--- to find out whether copies have to be restored.
+-- Returns whether a slot has lost events that have safety copies. An event is lost if the slot can no longer deliver it.
+-- admin/3_slot.sql calls this function to find out whether copies have to be restored.
 --
 -- Each copy has an LSN that shows where its event lies in the WAL. The state of the slot determines which events are lost:
 --
 -- - If the slot is missing or invalidated, the events of all copies count as lost.
--- - If the slot has been recreated, or advanced by another program, the events before its confirmed_flush_lsn count as
---   lost.
--- - Otherwise, the slot works, but may have skipped WAL in the past. outbox_copying.read_from is the LSN since which the
---   slot has skipped nothing, so only the events before read_from count as lost. If read_from is not known, the function
---   uses confirmed_flush_lsn instead.
+-- - If the slot is ahead of the last LSN that the relay has confirmed, it has been recreated, or advanced by another
+--   program. The events before the slot's confirmed_flush_lsn then count as lost.
+-- - Otherwise, the slot works, but may have skipped WAL at an earlier time. The column outbox_copying.read_from holds the
+--   LSN since which the slot has skipped nothing, so only the events before read_from count as lost. If read_from is not
+--   known, the function uses confirmed_flush_lsn instead.
 CREATE FUNCTION outbox_has_lost_copies(slot text) RETURNS boolean
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

@@ -18,7 +18,7 @@ COMMENT ON FUNCTION outbox_template_copy(regclass, text) IS 'Private: part of ou
 -- outbox_template_transient uses this form to keep the copies in order. Suppose that inserting event A fires a user's AFTER
 -- trigger, which writes event B. The copy of B is then stored before the copy of A. If each copy got the WAL position at
 -- which it is stored, B would have the lower LSN. Copies are restored in the order of their LSNs, so B would be restored
--- before A. outbox_template_transient therefore passes an LSN that was read before the trigger ran.
+-- before A. outbox_template_transient therefore passes a variable that holds the WAL position from before the trigger ran.
 CREATE FUNCTION outbox_template_copy_at(outbox regclass, events text, lsn text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,14 +1,15 @@
--- Finds the events in outbox_held that have caused the Kafka Connect task to fail (is_refused), and that an operator has
--- since released for a retry. An event's "place" is its sequence number in outbox_held. The function returns the places of
--- those events that lie between first_place and last_place, inclusive.
+-- Finds the retried events in outbox_held. A retried event has caused the Kafka Connect task to fail (is_refused), and an
+-- operator has since released it to be sent again. An event's "place" is its sequence number in outbox_held. The function
+-- searches from first_place to last_place, inclusive, and returns the places of the retried events.
 --
--- The CDC relay calls this function before it sends held events, because an SMT could drop a retried event by mistake:
--- 1. When the event caused the failure, the task may have diagnosed it in a trial run, which passes the event through a
---    second instance of each SMT.
--- 2. An SMT that removes duplicates may have stored the event's ID during that trial run.
+-- The CDC relay needs to know these events, because an SMT could drop one of them by mistake:
+-- 1. The event causes the task to fail. To diagnose the failure, the task may make a trial run, which passes the event
+--    through a second instance of each SMT.
+-- 2. During that trial run, an SMT that removes duplicates stores the event's ID.
 -- 3. When the relay sends the event again, that SMT finds the ID and drops the event.
 --
--- If an SMT drops one of the returned events, the relay therefore parks that event, so that it is not lost.
+-- The relay therefore calls this function before it sends held events. If an SMT then drops a retried event, the relay
+-- parks that event, so that it is not lost.
 CREATE FUNCTION outbox_cdc_retried(slot text, first_place bigint, last_place bigint) RETURNS SETOF bigint
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

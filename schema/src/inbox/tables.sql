@@ -23,7 +23,7 @@ CREATE TABLE inbox (
   CONSTRAINT inbox_pkey PRIMARY KEY (consumer, message_id),
   CONSTRAINT inbox_consumer_not_blank CHECK (consumer COLLATE "C" ~ '[^[:space:]]')
 -- Vacuum must not truncate the empty pages at the end of the table. Truncation takes an exclusive lock. A standby has to
--- take the same lock when it replays the WAL, and cancels the queries that are in the way.
+-- take the same lock when it replays the WAL, and cancels the queries that block that lock.
 ) WITH (vacuum_truncate = off, toast.vacuum_truncate = off);
 
 -- Lets pruning, the job that deletes the inbox's expired rows, find those rows by their age. This is a B-tree index,
@@ -40,9 +40,10 @@ COMMENT ON COLUMN inbox.received_at IS
 
 -- Holds, for each consumer and Kafka partition, the offsets of the last batch of records that the Java class InboxConsumer
 -- started to process. InboxConsumer updates the row twice per batch: it advances started_to when it starts the batch, and
--- finished_to when it finishes the batch. After a crash, the row therefore shows which records were in flight.
+-- finished_to when it finishes the batch. After a crash, the records between finished_to and started_to are therefore those
+-- that were in flight.
 --
--- A run is one start of a consumer. The column run identifies the run that last wrote the row.
+-- Each start of a consumer begins a new "run". The column "run" holds the ID of the run that last wrote the row.
 CREATE TABLE inbox_progress (
   consumer    text        NOT NULL,
   topic       text        NOT NULL,

@@ -1,13 +1,14 @@
--- Gives the named objects to the owner of the table outbox, and revokes the privileges of PUBLIC on them. The migrations up
--- to V23 call it for their new objects, and later migrations use privileges.sql instead. outbox_adopt also uses it for the
--- trigger functions that it generates.
+-- Changes the owner of the named objects to the role that owns the table "outbox", and revokes the privileges of PUBLIC on
+-- those objects. The migrations up to V23 call this function for their new objects, and later migrations use privileges.sql
+-- instead. outbox_adopt also calls it for the trigger functions that outbox_adopt generates.
 --
--- The function finds the objects by name alone, so it could also match a user's object. New code must therefore use it only
--- for the generated trigger functions. Their names are random, so no user's object has the same name.
+-- The function finds the objects by name alone, so it could also change a user's object that has one of the names. New code
+-- must therefore call it only for the generated trigger functions. Their names are random, so no user's object has the same
+-- name.
 --
 -- The function also adds the names to the list of installed objects. That list is kept in the body of the function
--- outbox_object_names, so adding names means replacing that function. The list is not kept in a table, because a
--- schema-only dump includes functions but omits the rows of tables.
+-- outbox_object_names, so adding names means replacing outbox_object_names. The list is not kept in a table, because it has
+-- to survive a schema-only dump, which includes functions but omits the rows of tables.
 CREATE FUNCTION outbox_secure_objects(names text[]) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

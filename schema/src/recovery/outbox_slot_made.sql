@@ -1,26 +1,28 @@
--- Records a new slot, and returns the number of outboxes for which it has recorded marks. The script admin/3_slot.sql calls
--- it right after creating a slot, and so must an administrator who creates a slot by hand.
+-- Records that a slot has been created, and which rows of each outbox precede the slot. The script admin/3_slot.sql calls
+-- this function right after creating a slot, and so must an administrator who creates a slot by hand.
 --
--- Housekeeping marks a retained row as published once the slot has advanced past it. That would be wrong for a row that was
--- written before the slot was created, because the slot never delivers that row. For each outbox, this function therefore
--- stores in outbox_marks which rows precede the slot. This information is called the outbox's marks. Marks are valid only
--- for the server, slot, publication and number of shards for which they were recorded.
+-- Housekeeping sets published_at in a retained row once the slot has advanced past that row. That would be wrong for a row
+-- that was written before the slot was created, because the slot never delivers such a row. For each outbox, this function
+-- therefore stores in outbox_marks which rows precede the slot. This information is called the outbox's "marks". Marks are
+-- valid only for the server, slot, publication and number of shards for which they were recorded. The function returns the
+-- number of outboxes for which it has recorded marks.
 --
--- "slot" and "publication" are the names without the shard's suffix, and "shards" is the number of shards.
--- "only_without_marks" is true for a slot that is not new. The function then records marks only for the outboxes that have
--- no valid marks, such as an outbox that was added to the publication later.
+-- "slot" and "publication" are the names without the shard's suffix, and "shards" is the number of shards. Pass true as
+-- "only_without_marks" to call the function for a slot that is not new. The function then records marks only for the
+-- outboxes that have no valid marks, such as an outbox that was added to the publication later.
 --
 -- The function takes these steps:
 -- 1. It records that the slot can be decoded with the publication, if that is certain (see outbox_prove_slot).
--- 2. It calls outbox_end_retirement (see below), which updates outbox_registry. This comes before any change to
---    outbox_marks. A connector also locks outbox_registry before outbox_marks, so the opposite order could deadlock.
--- 3. It restores the remaining safety copies. These belong to transactions that were still open while the slot was missing,
---    and so were not yet committed when the recovery restored the other copies.
+-- 2. It calls outbox_end_retirement (see below), so that writers use the new slot if an earlier one was taken out of use.
+--    That call updates outbox_registry, and must come before any change to outbox_marks. A connector also locks
+--    outbox_registry before outbox_marks, so the opposite order could deadlock.
+-- 3. It restores the remaining safety copies. The recovery of a lost slot has already restored the committed copies. But a
+--    transaction that was open while the slot was missing may have committed more copies since then.
 -- 4. If the slot is a replacement for an earlier slot of the same name, it records the LSN at which the new slot begins.
---    The connector then notices if the slot is recreated or advanced before the connector starts.
--- 5. It records the marks of each outbox in the publication. It skips an outbox whose existing marks are for another number
---    of shards, because the slots of the old shards are still being read. outbox_change_shards takes over the existing
---    marks when it switches the outbox to the new shards.
+--    When the connector starts, that LSN shows whether the slot has been recreated or advanced in the meantime.
+-- 5. It records the marks of each outbox in the publication. It skips an outbox whose number of shards is being changed.
+--    Such an outbox has marks for another number of shards. The slots of the old shards are still being read, so those
+--    marks must stay. outbox_change_shards takes them over when it switches the outbox to the new shards.
 CREATE FUNCTION outbox_slot_made(slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', only_without_marks boolean DEFAULT false, shards integer DEFAULT 1) RETURNS integer
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

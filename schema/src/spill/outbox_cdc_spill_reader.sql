@@ -1,23 +1,25 @@
--- Records whether the connector OutboxCdcSource can send spilled events for a slot, and returns the state of spilling for
--- that slot. A "session" is one connection of the connector to the slot. The connector calls this function whenever it
--- begins a session, and also with each heartbeat. Only one session may read the spilled events, and a call for a new
--- session makes that session the reader.
+-- Records whether the connector OutboxCdcSource can send the spilled changes of a slot, and returns the slot's state of
+-- spilling. The spilled changes are those that "outboxctl spill" has moved from the slot to the table outbox_held.
+--
+-- A "session" is one connection of the connector to the slot. The connector calls this function whenever it begins a
+-- session, and also with each heartbeat. Only one session may read the spilled changes, and a call for a new session makes
+-- that session the reader.
 --
 -- Arguments:
 -- - "session" is the ID of the new session. A heartbeat passes NULL, which keeps the current reader.
 -- - "refusal" is the reason why the connector's configuration rules out spilling, or NULL if spilling is allowed.
--- - "stored_micros" is the commit time in the offset that Kafka Connect has stored for the connector, in microseconds since
---   1970. This function uses that time to recognize the offset.
+-- - "stored_micros" identifies the offset that Kafka Connect has stored for the connector. It is the commit time in that
+--   offset, in microseconds since 1970.
 --
 -- Results:
--- - "is_offset_stale" is true if the stored offset does not prove that the spilled changes were sent. If spilled changes
---   are waiting when a session begins, this function remembers the stored offset. The offset is stale for as long as it
---   equals the remembered one, in this session and in later sessions.
--- - "inherited_until" matters after the database has moved to another PostgreSQL cluster. The column outbox_held.place
---   numbers the spilled changes. The changes up to this number were spilled before the move, so their LSNs belong to the
---   old cluster's WAL.
+-- - "is_offset_stale" is true if the connector must not conclude from the stored offset that the spilled changes were sent.
+--   Suppose that a session begins while spilled changes are still waiting, and that the stored offset is X. This function
+--   then records X as stale. The result is true in this session and in later ones, until Connect stores a different offset.
+-- - "inherited_until" is the number (outbox_held.place) of the last change that was spilled before the database moved to
+--   another PostgreSQL cluster. The LSNs of the changes up to this number belong to the old cluster's WAL. The value
+--   matters only after such a move.
 -- - "end_lsn", "transaction_id" and "micros" are the end LSN, the ID and the commit time of the last spilled transaction.
---   "end_lsn" is NULL if it lies beyond the end of this server's WAL.
+--   "end_lsn" is NULL if that LSN lies beyond the end of this server's WAL.
 CREATE FUNCTION outbox_cdc_spill_reader(slot text, session uuid, refusal text, stored_micros bigint,
   OUT is_offset_stale boolean, OUT inherited_until bigint, OUT end_lsn bigint, OUT transaction_id bigint, OUT micros bigint)
 LANGUAGE sql VOLATILE SECURITY DEFINER

@@ -54,12 +54,9 @@ public interface SqlDialect {
   }
 
   /**
-   * The definition of an integer column that the database computes from an expression, without the
-   * column's name. It must be possible to index the column.
+   * The definition of an integer column that the database computes from an expression. The definition does not include the column's name. It must be possible to index the column.
    *
-   * <p>The relay uses the index on this column to skip the events that wait behind a parked event.
-   * If the result is empty, the outbox gets no such column, and each poll has to scan past those
-   * events.
+   * <p>The outbox table has one such column, whose index lets the relay skip the events that wait behind a parked event. If this method returns an empty result, the table is created without that column, and each poll has to scan past the waiting events.
    */
   default Optional<String> generatedInteger(String expression) {
     return Optional.empty();
@@ -98,7 +95,7 @@ public interface SqlDialect {
   }
 
   /**
-   * Names a table in FROM or UPDATE, with an index hint if the planner needs one.
+   * Returns the text with which a FROM clause or an UPDATE refers to a table. It is the table's name, with an index hint if the planner needs one.
    *
    * @param index the index to use; null for the primary key
    */
@@ -107,8 +104,7 @@ public interface SqlDialect {
   }
 
   /**
-   * The ORDER BY columns with which the database reads the unpublished rows in the order of the
-   * index on {@code (published_at, position)}.
+   * The ORDER BY columns for a query of the unpublished rows. They must let the database read those rows in order from the index on {@code (published_at, position)}, without sorting them.
    */
   default String unpublishedOrder() {
     return "published_at, position";
@@ -135,9 +131,9 @@ public interface SqlDialect {
 
   /**
    * Marks the open transaction, so that the caller can later check that the same transaction is
-   * still open. After a deadlock, many databases roll back and let the next statement begin a new
-   * transaction. If the application catches the error and continues, it would commit that new
-   * transaction without the earlier changes. The check prevents that commit.
+   * still open. By default, the mark is a savepoint, which disappears when its transaction ends.
+ *
+ * <p>After a deadlock, many databases roll back and let the next statement begin a new transaction. An application that catches the error and continues would commit that new transaction without the earlier changes. The caller checks the mark to prevent that commit.
    */
   default TransactionMark markTransaction(Connection connection) throws SQLException {
     String savepoint = "outbox_" + Long.toHexString(ThreadLocalRandom.current().nextLong());

@@ -53,8 +53,7 @@ final class Report {
   }
 
   /**
-   * The name of the rule for parked events on stores other than PostgreSQL. It differs from the
-   * rule's name on PostgreSQL, and is kept because released versions use it.
+   * The name under which stores other than PostgreSQL report parked events. On PostgreSQL, the same rule has a different name. Both names are kept, because released versions use them.
    */
   static final String EVENTS_PARKED = "events-parked";
 
@@ -66,8 +65,7 @@ final class Report {
           List.of(FindingKind.EVENTS_PARKED.rule()));
 
   /**
-   * Whether {@code --production} is given. With that option, the setup must also follow the
-   * recommendations for production, in addition to working.
+   * Whether {@code --production} is given. With that option, the command checks not only that the setup works, but also that it follows the recommendations for production.
    */
   final boolean isProduction;
 
@@ -185,9 +183,7 @@ final class Report {
   }
 
   /**
-   * Notes that the rules about trends, such as a slot that is filling up, were not checked. These
-   * rules need the history that only the monitor has. They are reported separately from the other
-   * omitted checks, because no option or privilege lets this command check them.
+   * Notes that the rules about trends, such as a slot that is filling up, were not checked. These rules need a history of measurements, which only the monitor has. The report lists them separately from the other omitted checks, because no option or privilege would let {@code outboxctl doctor} check them.
    */
   void omitTrends() {
     hasTrends = true;

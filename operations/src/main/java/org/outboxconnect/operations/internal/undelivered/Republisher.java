@@ -37,10 +37,7 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
       """;
 
   /**
-   * Writes an event again, with its corrections. If the event still has a retained row in the
-   * outbox, this method replaces that row and takes the event's values from it. The row is
-   * preferred to the record in the quarantine topic, because the row also has the values that were
-   * too large for that record.
+   * Writes an event again, with the operator's corrections. The event's values normally come from its record in the quarantine topic. But that record omits values that were too large. If the event still has a retained row in the outbox, this method therefore takes the values from the row, and replaces the row with the corrected event.
    */
   void write(Entry entry) throws SQLException {
     if (!Selection.isUuid(entry.id())) {
@@ -79,8 +76,7 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
   /**
    * Updates the event's headers and aggregate after the operator has corrected its topic or key.
    *
-   * <p>A corrected topic is added to the headers. The SQL write function reads the topic from
-   * there, and checks that the relay allows it.
+   * <p>A corrected topic is added to the headers. The SQL write function reads the topic from the headers, and checks that the relay allows that topic.
    *
    * <p>An event can store a Kafka producer's record, for example one that was sent with {@code
    * KafkaTemplate}. The aggregate type of such an event is derived from the topic, and the
@@ -128,10 +124,7 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
     putIfPresent(event, "aggregate_id", entry.aggregateId());
     putIfPresent(event, "payload", entry.payload());
     if (entry.field("headers.length") == null) {
-      // If the event's headers were too large for the quarantine record, that record has the field
-      // headers.length instead. This record does not have that field, so no headers were omitted.
-      // Missing headers therefore mean that the event's column "headers" was NULL. Use an empty
-      // JSON object for them.
+      // A quarantine record can lack the event's headers for two reasons. If they were too large, the record has the field headers.length in their place. If that field is absent too, the event's column "headers" was NULL, and an empty JSON object can replace it.
       event.putIfAbsent("headers", "{}");
     }
     return event;

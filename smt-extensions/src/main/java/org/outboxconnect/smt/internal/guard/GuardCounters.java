@@ -14,9 +14,7 @@ import org.outboxconnect.smt.internal.row.ProbeFilter;
 /**
  * The counters of the SMT {@code OutboxGuard}. The guard quarantines events that violate one of its
  * validation rules, and drops table operations other than inserts. The guard logs only one warning
- * for each violated rule, and one for each kind of dropped operation. For that purpose, {@link
- * #quarantined(Rule)} and {@link #dropped(String)} return true only the first time that they count
- * a rule or an operation. Thread-safe.
+ * for each violated rule, and one for each kind of dropped operation. To tell the guard when to log, {@link #quarantined(Rule)} returns true only for the first violation of each rule, and {@link #dropped(String)} only for the first operation of each kind. Thread-safe.
  */
 public final class GuardCounters {
 

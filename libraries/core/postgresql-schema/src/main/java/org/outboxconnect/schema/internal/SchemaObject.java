@@ -15,8 +15,8 @@ import org.outboxconnect.contract.internal.Queries;
  * An object in a schema, described well enough to tell an object of Outbox Connect from a user's
  * object with the same name.
  *
- * @param arguments the argument types of a routine, and otherwise empty
- * @param shape the columns of a table or view, or the result type and parameter names of a routine
+ * @param arguments the argument types of a routine (a function or procedure); empty for any other object
+ * @param shape for a table or view, the names of its columns; for a routine, its result type followed by the names of its parameters
  */
 public record SchemaObject(Kind kind, String name, String arguments, List<String> shape) {
 
@@ -93,16 +93,14 @@ public record SchemaObject(Kind kind, String name, String arguments, List<String
   }
 
   /**
-   * Whether this object is a table or a view. PostgreSQL creates a row type with the same name for
-   * such an object, so its name also clashes with that of a type.
+   * Whether this object is a table or a view. For each table or view, PostgreSQL also creates a row type with the same name. A table or view therefore cannot be created if a type already has its name.
    */
   public boolean isTableOrView() {
     return kind == Kind.TABLE || kind == Kind.VIEW;
   }
 
   /**
-   * Whether this object, as found in the database, is the given object that a migration creates.
-   * This object may have additional columns.
+   * Whether this object is the one that {@code created} describes. This object has been found in the database, and {@code created} describes an object that a migration creates. The two still match if this object has additional columns.
    */
   public boolean matches(SchemaObject created) {
     return kind == created.kind

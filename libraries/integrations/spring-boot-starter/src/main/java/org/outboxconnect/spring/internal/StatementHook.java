@@ -33,9 +33,7 @@ import org.springframework.util.ClassUtils;
  * Runs an action before each statement of one transaction, whether the statement uses Spring's
  * connection or comes from Hibernate.
  *
- * <p>The hook never takes a connection on its own initiative, because the data source may be lazy.
- * A lazy data source chooses its database only when a real connection is first needed, and that
- * must not happen before the application's first statement.
+ * <p>The hook never causes a physical connection to be opened before the application's first statement, because the data source may be lazy. A lazy data source chooses its database only when a physical connection is first needed, and the hook must not force that choice earlier.
  */
 public final class StatementHook implements InvocationHandler, TransactionSynchronization {
 
@@ -71,9 +69,7 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
    * Installs the action in the manager's current transaction. It does nothing unless that
    * transaction has a connection of this data source.
    *
-   * @param runsEarly whether to also run the action at once if Hibernate already has its
-   *     connection. The hook does not see statements that run in Hibernate's {@code
-   *     Session.doWork}, so only an early run is certain to precede them
+   * @param runsEarly whether to also run the action during this call, provided that Hibernate already has its connection. The hook does not see the statements in Hibernate's {@code Session.doWork}, so running the action at once is the only way to be sure that it precedes those statements.
    */
   public static void install(
       PlatformTransactionManager manager, DataSource source, Action action, boolean runsEarly) {
@@ -151,9 +147,7 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
   }
 
   /**
-   * Makes Spring complete a transaction's hooks in reverse order of their installation. Each hook
-   * restores the connection that it has replaced. The first hook has replaced the real connection,
-   * so it must come last.
+   * Makes Spring complete a transaction's hooks in reverse order of their installation. On completion, each hook restores the connection that it has replaced. The hook that was installed first has replaced the real connection, so it must be completed last.
    */
   @Override
   public int getOrder() {

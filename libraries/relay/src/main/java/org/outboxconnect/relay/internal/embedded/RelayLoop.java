@@ -33,9 +33,7 @@ public final class RelayLoop implements AutoCloseable {
   private static final long RECONNECT_SECONDS = 1;
 
   /**
-   * The retry delay after a problem that needs an operator. It is longer than {@link
-   * #RECONNECT_SECONDS}, the delay after a transient failure, because each retry may send some
-   * events to Kafka again.
+   * The retry delay after a problem that needs an operator. Such a problem does not go away by itself, and each retry may send some events to Kafka again. The delay is therefore longer than {@link #RECONNECT_SECONDS}, which applies after a transient failure.
    */
   private static final long RECHECK_SECONDS = 10;
 
@@ -107,13 +105,11 @@ public final class RelayLoop implements AutoCloseable {
 
   /**
    * Fails if another live relay sends the same outbox to other topics or to another Kafka cluster.
-   * For this comparison, each relay <i>declares</i> its topics and its cluster, which means that it
-   * makes them visible to the other relays through the database. This method also declares those of
-   * this relay.
+   * Each relay <i>declares</i> its topics and its cluster, which means that it makes them visible to the other relays through the database. This method compares this relay's topics and cluster with those declarations, and then makes this relay's own declaration.
    *
    * <p>A relay learns its cluster's ID only when it connects to Kafka. If another relay has
    * declared a cluster, this method therefore waits for a connection to Kafka before it compares.
-   * Otherwise, it does not wait for Kafka.
+   * If no other relay has declared a cluster, this method does not wait for Kafka.
    */
   private void requireAgreement(Destination destination) throws StoreException {
     try {
@@ -145,8 +141,7 @@ public final class RelayLoop implements AutoCloseable {
           pollOrWait();
         } catch (VirtualMachineError e) {
           // Only remember the error here, and recover in the next iteration. The recovery needs
-          // memory, so it can throw another VirtualMachineError. In this catch block, that second
-          // error would end the thread. In the try block, it only leads to another attempt.
+          // memory, so it can throw another VirtualMachineError. If the recovery ran in this catch block, that second error would end the thread. In the next iteration, the recovery runs inside the try block, so a second error is caught as well.
           fatal = e;
           TimeUnit.SECONDS.sleep(RECONNECT_SECONDS);
         }
@@ -188,8 +183,7 @@ public final class RelayLoop implements AutoCloseable {
       boolean hasSentAll = drain.hasReadAll() && !sender.hasQueued();
       if (drain.hasPeer()) {
         current.finish(true);
-        // If the producer stayed open, it could deliver old records after newer ones from the relay
-        // that takes over the buckets.
+        // Close the producer before another relay takes over the buckets. An open producer could still deliver old records after the other relay has sent newer ones.
         sender.closeProducer();
         closeEngine();
         if (drain.handsOver(store) || drain.isOver()) {
@@ -211,9 +205,7 @@ public final class RelayLoop implements AutoCloseable {
   }
 
   /**
-   * Reconnects to Kafka if the producer settings have changed. This method then also opens a new
-   * database session, because events that are still in flight fail when the old producer is closed.
-   * The new session reads those events again.
+   * Reconnects to Kafka if the producer settings have changed. Reconnecting closes the old producer, so the sends that are still in flight fail. This method therefore also opens a new database session, which reads the events of those sends again.
    */
   private void followSettings() throws StoreException, InterruptedException {
     Engine current = engine;
@@ -288,8 +280,7 @@ public final class RelayLoop implements AutoCloseable {
       }
     } catch (StoreException | RuntimeException | LinkageError e) {
       if (!(e instanceof StoreException)) {
-        // The exception may come from a send, and the producer never reports the outcome of a
-        // send that has thrown. Start over with a new producer.
+        // The exception may come from a send. The producer never reports the outcome of a send that has thrown, so that event would remain in flight. Start over with a new producer.
         sender.closeProducer();
       }
       closeEngine();

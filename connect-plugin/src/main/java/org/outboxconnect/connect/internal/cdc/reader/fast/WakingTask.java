@@ -29,11 +29,10 @@ public final class WakingTask extends PostgresConnectorTask {
   /**
    * Creates the task.
    *
-   * @param maxRecords the most records in a batch
+   * @param maxRecords the maximum number of records in a batch
    * @param maxSize the size at which a batch is full. Strings are measured in characters, and
    *     binary values in bytes
-   * @param idleMillis the longest time that a poll waits when there are no events. A request to
-   *     stop the task can wait this long too
+   * @param idleMillis the longest time that a poll waits when there are no events. A request to stop the task can therefore be delayed by up to this time.
    */
   public WakingTask(int maxRecords, long maxSize, int idleMillis) {
     this.handOver = new HandOver(maxRecords, maxSize);
@@ -42,8 +41,7 @@ public final class WakingTask extends PostgresConnectorTask {
 
   /**
    * Registers the {@link HandOver} as the queue between Debezium's streaming thread and the task.
-   * The alternative would be to register the queue with a file in {@code META-INF/services}, but
-   * every Debezium connector in the plugin folder would load such a file.
+   * The queue is registered in code, so that only this task uses it. A registration in {@code META-INF/services} would be loaded by every Debezium connector in the plugin folder.
    */
   @Override
   protected void registerServiceProviders(ServiceRegistry registry) {
@@ -81,13 +79,12 @@ public final class WakingTask extends PostgresConnectorTask {
   @Override
   public List<SourceRecord> doPoll() throws InterruptedException {
     boolean hasFailed = getErrorHandler().map(ErrorHandler::getProducerThrowable).isPresent();
-    // After a failure, Debezium's own doPoll is called, because it throws that failure.
+    // If the streaming thread has failed, call Debezium's own doPoll, which throws that failure.
     return hasFailed ? super.doPoll() : handOver.take(idleMillis);
   }
 
   /**
-   * Asks Debezium to confirm to the slot the offset that Connect has stored. Debezium does that
-   * only at the start of the next poll. This method therefore also ends the current poll, which
+   * Asks Debezium to confirm to the slot the offset that Connect has stored. Debezium sends the confirmation only at the start of the next poll. This method therefore also ends the current poll, which
    * could otherwise keep waiting for events and delay the confirmation.
    */
   @Override

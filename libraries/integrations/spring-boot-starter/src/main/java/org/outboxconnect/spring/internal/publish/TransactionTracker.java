@@ -22,11 +22,10 @@ import org.springframework.util.ClassUtils;
  *
  * <p>After a commit or rollback, Spring runs callbacks, and still hands out the ended transaction's
  * connection to them. Whatever a callback writes on that connection is lost or commits separately.
- * The JDBC driver cannot tell that Spring's transaction has ended, so the starter asks this class
+ * The JDBC driver cannot tell that Spring's transaction has ended, so the Spring Boot starter asks this class
  * whether a transaction is still open.
  *
- * <p>This class also gives each transaction a {@link TransactionGuard} or a {@link RouteGuard}, if
- * the outbox's data source needs one.
+ * <p>If the outbox's data source needs it, this class also gives each transaction a guard. A {@link TransactionGuard} detects that the database has ended the transaction early. A {@link RouteGuard} keeps statements from running in the wrong database of a routing data source.
  */
 final class TransactionTracker implements BeanPostProcessor {
   static final boolean HAS_HIBERNATE =
@@ -43,9 +42,7 @@ final class TransactionTracker implements BeanPostProcessor {
 
   /**
    * The transaction that has ended most recently on this thread. {@link Listener} removes a
-   * transaction from {@link #STACK} when it ends, but the transaction listeners that run later must
-   * still be able to find it. The reference is weak, because after those listeners there is no
-   * further callback in which it could be cleared.
+   * transaction from {@link #STACK} when it ends, but other transaction listeners can run afterwards, and must still be able to find the transaction. No callback follows those listeners, so this class has no opportunity to clear the reference. The reference is therefore weak.
    */
   private static final ThreadLocal<WeakReference<Tracked>> LAST_ENDED =
       ThreadLocal.withInitial(() -> new WeakReference<>(null));
@@ -70,12 +67,11 @@ final class TransactionTracker implements BeanPostProcessor {
     }
 
     /**
-     * Makes each {@link TransactionGuard} set its mark before a nested transaction creates its
-     * savepoint. A mark is something that disappears when its database transaction ends, such as
-     * another savepoint. From a missing mark, the guard concludes that the database has ended the
-     * transaction early. If the mark were set after the nested transaction's savepoint, a rollback
-     * of the nested transaction would remove the mark, and the guard would draw that conclusion
-     * wrongly.
+     * Makes each {@link TransactionGuard} set its mark before a nested transaction begins.
+ *
+ * <p>A guard's mark is something that disappears when the database transaction ends, such as a savepoint. If the mark is missing at the commit, the guard concludes that the database has ended the transaction early.
+ *
+ * <p>Spring implements a nested transaction with a savepoint of its own. Suppose that the guard set its mark after Spring's savepoint. A rollback of the nested transaction would then remove the mark, although the outer transaction is still open.
      */
     @Override
     public void beforeBegin(TransactionExecution transaction) {
@@ -163,8 +159,7 @@ final class TransactionTracker implements BeanPostProcessor {
 
   /**
    * Returns this thread's open transaction on a resource factory, such as a {@code DataSource} or a
-   * {@code MongoDatabaseFactory}. This is the transaction that owns the resource that Spring has
-   * bound to the thread for that factory.
+   * {@code MongoDatabaseFactory}. Spring binds the factory's resource, such as a connection, to the thread. The result is the transaction that owns that resource.
    */
   static Optional<Tracked> of(Object factory) {
     return ownerOf(TransactionSynchronizationManager.getResource(factory)).filter(Tracked::isOpen);
@@ -189,8 +184,7 @@ final class TransactionTracker implements BeanPostProcessor {
    */
   static Stream<Tracked> all() {
     Deque<Tracked> stack = STACK.get();
-    // Drop completed transactions here too, because after some failures Spring does not call the
-    // listener that removes them.
+    // Listener normally removes a completed transaction from the stack. After some failures, Spring does not call Listener, so remove completed transactions here too.
     stack.removeIf(each -> each.execution.isCompleted());
     return Stream.concat(
         stack.stream(),
