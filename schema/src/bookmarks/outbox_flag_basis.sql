@@ -1,4 +1,4 @@
--- Returns a value, the "basis", that shows whether a shard's search for fallback rows can still start at its stored LSN.
+-- Returns a shard's "basis", which is a value that changes whenever the shard may have received an old fallback row.
 -- outbox_first_flag, outbox_advance_flag_bookmark and outbox_waiting_basis call this function. It returns NULL on a
 -- standby, which cannot read the unlogged table outbox_bookmarks.
 --
@@ -12,10 +12,10 @@
 -- 2. The same transaction calls outbox_void_flag_bookmarks, which stores a new random value for the affected shard.
 -- 3. This function concatenates the random values of the outbox's shards, so its result changes.
 --
--- The function leaves out the values of the other shards that have the same shard count as the given shard. For example,
--- shard 0 of 2 and shard 1 of 2 have no aggregates in common, so a flag of one cannot belong to the other. In contrast,
--- shard 0 of 2 can have aggregates in common with a shard from a time when the outbox had 3 shards, so that shard's value
--- is included.
+-- The function leaves out the values of the other shards in the same "division", that is, with the same number of shards.
+-- Suppose that the given shard is shard 0 of 2. Shard 1 of 2 has no aggregates in common with it, so a flag that was added
+-- for shard 1 cannot concern the given shard. The value of shard 1 is therefore left out. If the outbox once had 3 shards,
+-- those shards can have aggregates in common with the given shard, so their values are included.
 CREATE FUNCTION outbox_flag_basis(outbox regclass, shards integer, shard integer) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off

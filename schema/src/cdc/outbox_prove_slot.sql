@@ -6,11 +6,12 @@
 --
 -- Either of these facts counts as evidence:
 -- - The publication is older than all changes that the slot still has to decode. To find that out, the function compares
---   the publication's xmin with the slot's catalog_xmin. For outbox_cdc_register, which passes is_new = false, this is the
---   only possible evidence.
--- - The caller vouches for the slot by passing is_new = true. outbox_slot_made does so for a slot that has just been
---   created, and outbox_queue_backlog does so for a slot that it has just decoded completely. The function ignores is_new
---   if outbox_slots already records another publication or a decoding failure for the slot.
+--   the publication's xmin with the slot's catalog_xmin.
+-- - The caller knows that the slot can be decoded, and passes is_new = true. outbox_slot_made does so for a slot that has
+--   just been created, and outbox_queue_backlog does so for a slot that it has just decoded completely. The function
+--   ignores is_new if outbox_slots already records another publication or a decoding failure for the slot.
+--
+-- outbox_cdc_register passes is_new = false, so its call depends on the first kind of evidence alone.
 CREATE FUNCTION outbox_prove_slot(slot text, publication text, is_new boolean) RETURNS void
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

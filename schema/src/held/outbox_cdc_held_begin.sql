@@ -1,16 +1,17 @@
 -- Starts a session of the CDC relay. A session is one connection of the relay to the slot, and is identified by a UUID.
 -- From this call on, outbox_cdc_hold lets only this session store events for the slot in outbox_held.
 --
--- The function also prunes outbox_held_discards. An entry of that table is called a "discard". It records the ID and the
--- LSN of an event that an operator has discarded or corrected. The slot can send ("repeat") the original event again, and
--- the entry keeps the relay from publishing that repeat. The function deletes two kinds of entry:
+-- The function also prunes the table outbox_held_discards, whose entries are called "discards". An operator can discard an
+-- undelivered event, or correct its content. In both cases, the original event must not be published, but the slot can send
+-- ("repeat") it again. A discard records the ID and the LSN of the original, so that the relay recognizes and skips it.
 --
--- 1. Entries whose LSN is before the slot's restart_lsn, because the slot cannot send those events again. However,
---    outboxctl spill may have moved such an event from the slot into outbox_held, where it still waits for the relay. These
---    entries are therefore deleted only if the slot has no spilled events, which are the rows of outbox_held with a
---    negative "place".
--- 2. Entries whose LSN is beyond the end of the WAL. They were restored from another server's dump, and could wrongly match
---    an event that this server writes later.
+-- The function deletes two kinds of discard:
+-- 1. Discards whose LSN is before the slot's restart_lsn. The slot cannot repeat those events. However, outboxctl spill may
+--    have moved such an event from the slot into outbox_held, and the relay then still needs the discard to skip the event.
+--    These discards are therefore deleted only if the slot has no spilled events. Spilled events are the rows of
+--    outbox_held that have a negative value in the column "place".
+-- 2. Discards whose LSN is beyond the end of the WAL. They were restored from another server's dump, and could wrongly
+--    match an event that this server writes later.
 --
 -- For the first kind, the function reads restart_lsn first and outbox_held second, because a spill may be running at the
 -- same time. A spill commits its rows before it advances the slot. So if the function sees the advanced restart_lsn, it

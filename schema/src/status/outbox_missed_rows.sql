@@ -1,9 +1,10 @@
--- Returns the exact number of an outbox's missed rows. "outboxctl recover" calls it. It can be slow, because it reads every
--- unpublished row.
+-- Returns the exact number of an outbox's missed rows. "outboxctl recover" calls this function. It can be slow, because it
+-- reads every unpublished row.
 --
--- A missed row is an unpublished row that was written before the slot could see it. The function recognizes such a row by
--- the column "position", which numbers the rows in the order of insertion. The function outbox_baseline returns the highest
--- position that may be older than the slot. An unpublished row at or below that position counts as missed.
+-- A missed row is an unpublished row that the slot may never have seen, for example because the row is older than the slot.
+-- The function recognizes such a row by the column "position", which numbers the rows in the order of insertion. The
+-- function outbox_baseline returns a position above which the slot has seen every row. An unpublished row at or below that
+-- position counts as missed.
 --
 -- Fallback rows and held events do not count, because the relay reads them from tables instead of from the slot.
 CREATE FUNCTION outbox_missed_rows(outbox regclass)

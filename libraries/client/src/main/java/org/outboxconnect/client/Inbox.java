@@ -109,7 +109,7 @@ public final class Inbox {
    * inbox has not recorded that ID before, so the consumer applies the event exactly once more,
    * however often the replayed record is delivered.
    *
-   * @param eventId the record's header {@code id}
+   * @param eventId the event's ID, which is the UUID in the record's header {@code eventId}
    * @param headers the record's headers; only {@code outboxReplayId} and {@code outboxReplayFor}
    *     are read
    */
@@ -139,7 +139,7 @@ public final class Inbox {
    *
    * @param connection the connection on which the caller writes the message's effect. It must be
    *     open, with auto-commit off
-   * @param messageId the record's header {@code id}
+   * @param messageId normally the UUID in the record's header {@code eventId}; see {@link #idFor}
    * @return whether to apply the message or to skip it
    * @throws UnusableConnectionException if the connection is closed, read-only or in auto-commit
    *     mode; nothing has been sent
@@ -162,7 +162,7 @@ public final class Inbox {
    *
    * @param connection the connection on which the caller writes the messages' effects. It must be
    *     open, with auto-commit off
-   * @param messageIds the records' headers {@code id}; may be empty
+   * @param messageIds the ID of each message, as for {@link #record}; may be empty
    * @return an outcome for each ID, in the same order. If an ID is repeated in the list, every
    *     occurrence after the first is a duplicate
    * @throws UnusableConnectionException if the connection is closed, read-only or in auto-commit
@@ -202,7 +202,7 @@ public final class Inbox {
    * that swallows the exception and commits has not applied the message, and will get it again.
    *
    * @param connection open connection with auto-commit off
-   * @param messageId the record's header {@code id}
+   * @param messageId normally the UUID in the record's header {@code eventId}; see {@link #idFor}
    * @param handler applies the message, on the calling thread and the given connection. It is not
    *     called for a duplicate
    * @return {@link InboxOutcome#FIRST_TIME} if the handler was called. The caller can then commit
@@ -241,7 +241,7 @@ public final class Inbox {
    * one message fails, none is applied. In all other respects, this method behaves like {@link
    * #apply(Connection, UUID, InboxHandler)}.
    *
-   * @param messageIds the records' headers {@code id}; may be empty
+   * @param messageIds the ID of each message, as for {@link #record}; may be empty
    * @param handler applies the messages in a single call. It is not called if all messages are
    *     duplicates
    * @return an outcome for each ID, as {@link #recordAll} does
@@ -290,7 +290,7 @@ public final class Inbox {
    *
    * @param dataSource provides a connection for each attempt. The inbox restores the connection's
    *     auto-commit mode before it returns the connection
-   * @param messageId the record's header {@code id}
+   * @param messageId normally the UUID in the record's header {@code eventId}; see {@link #idFor}
    * @param handler applies the message, on the calling thread. It is not called for a duplicate
    * @return the outcome, which is already committed. Acknowledge the message only after this method
    *     has returned

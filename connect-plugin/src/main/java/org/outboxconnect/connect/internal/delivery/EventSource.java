@@ -10,8 +10,7 @@ import org.outboxconnect.relay.internal.engine.Refusal;
 public interface EventSource {
 
   /**
-   * Adds records to the {@link SendGate}, the queue from which they go to Connect, and returns
-   * whether that queue may release records to Connect in this poll. This method can wait briefly.
+   * Adds records to the {@link SendGate}. The gate is the queue from which the task hands records to Kafka Connect. Returns whether the gate may release records in the current poll. This method can wait briefly.
    */
   boolean fillGate() throws InterruptedException;
 
@@ -31,9 +30,7 @@ public interface EventSource {
   boolean resends();
 
   /**
-   * Returns how the record's event would be retried if the task parked it: automatically, or only
-   * by an operator. A third result says that the event is parked already, and that this attempt to
-   * send it is an automatic retry.
+   * Returns how the record's event would be retried if the task parked it. The result is {@code TEMPORARY} if the relay would retry the event automatically, and {@code FINAL} if only an operator could retry it. The result is {@code REPEATED} if the event is parked already, and the record is an automatic retry of that event.
    */
   Parking parkingOf(SourceRecord record);
 
@@ -51,10 +48,7 @@ public interface EventSource {
    * Parks an event that an SMT may have dropped by mistake. Only the later events of the same
    * aggregate wait for the parked event.
    *
-   * <p>The mistake can follow a trial run, in which the task passes a failed event through a second
-   * instance of each SMT without sending it (see {@link ChainProbe}). Suppose that an SMT removes
-   * duplicates, and stores the event's ID during the trial run. When the task later sends the
-   * event, the SMT finds that ID and drops the event. Unless the event is parked, it is lost.
+   * <p>Such a mistake can be caused by a trial run. After an event has failed, the task can pass it through a second instance of each SMT as a trial, without sending it (see {@link ChainProbe}). Suppose that an SMT removes duplicates, and that its instances share a store of the IDs that they have seen. The trial run adds the event's ID to that store. When the task later tries to send the event, the SMT takes it for a duplicate and drops it. Unless the event is parked, it is lost.
    *
    * <p>A relay that {@link #resends} does not need this call and never gets it, because such a
    * relay parks every event that an SMT keeps dropping.

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** The parked events of one outbox, which wait until an operator retries or discards them. */
 public interface ParkedEvents {
 
-  /** The columns that can be corrected. */
+  /** The columns of an event that an operator can change with {@link #correct}. */
   List<String> COLUMNS =
       List.of("aggregate_type", "aggregate_id", "event_type", "payload", "headers");
 

@@ -79,9 +79,7 @@ public final class DynamoDbOutbox {
   /**
    * Creates a writer for a table such as {@code shop.outbox}, with the given settings.
    *
-   * @param rules a writer that is used only for its settings: the payload limit, the storage for
-   *     large payloads, the topic pattern and the trace context. Its settings for the table, the
-   *     write mode and locking are ignored
+   * @param rules an {@link OutboxWriter} that only supplies settings: the payload limit, the storage for large payloads, the topic pattern and the trace context. Its settings for the table, the write mode and locking are ignored
    */
   public static DynamoDbOutbox of(DynamoDbClient client, String table, OutboxWriter rules) {
     return new DynamoDbOutbox(client, table, rules);
@@ -254,7 +252,7 @@ public final class DynamoDbOutbox {
   /**
    * Reserves sequence numbers by adding an action that advances the aggregate's counter. If an
    * earlier call of {@link #append} has already added such an action to the request, that action is
-   * changed instead. Returns the last number that was in use before.
+   * changed instead. Returns the sequence number that precedes the first reserved number.
    */
   private long reserve(List<TransactWriteItem> actions, String aggregate, int count) {
     if (aggregate.getBytes(StandardCharsets.UTF_8).length > MAX_KEY_BYTES) {

@@ -19,9 +19,7 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
 import org.outboxconnect.storeadmin.Replays;
 
 /**
- * Administers one outbox in a document store. It computes ages by comparing this machine's clock
- * with times that the writers and relays have stored, so a difference between their clocks affects
- * the ages.
+ * Administers one outbox in a document store. This class computes ages, such as the age of an event, by comparing this machine's clock with times that the writers and relays have stored. An age is therefore inaccurate if this machine's clock differs from the clock of the writer or relay.
  */
 final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
     implements OutboxAdmin {
