@@ -10,8 +10,8 @@
 --   them the alias "new".
 -- - "hint" is advice for the operator. If a row cannot be converted to a valid event, for example because its payload is
 --   not JSON, the function refuses the adoption with an error that has this hint.
--- - "is_update" is an SQL condition that is true for a row that stems from an UPDATE of the adopted table instead of an
---   INSERT. The event of such a row gets a new UUID.
+-- - "is_update" is an SQL condition. It is true for a row that stems from an UPDATE of the adopted table instead of an
+--   INSERT. The event of such a row gets a new UUID as its ID, instead of one that is based on the row's ID.
 CREATE FUNCTION outbox_queue_rows(adoption outbox_adoptions, source text, hint text, is_update text DEFAULT 'false') RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

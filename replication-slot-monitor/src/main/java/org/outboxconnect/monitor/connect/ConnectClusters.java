@@ -54,7 +54,7 @@ public final class ConnectClusters implements AutoCloseable {
    *
    * @param configs the clusters
    * @param pollInterval time between two polls of a server
-   * @param clock the clock that decides when the restart of a failed task is due
+   * @param clock the clock for the backoff between automatic restarts of a failed task (see {@link TaskRestarter})
    */
   public static ConnectClusters of(
       List<ConnectClusterConfig> configs, Duration pollInterval, InstantSource clock) {
@@ -66,14 +66,13 @@ public final class ConnectClusters implements AutoCloseable {
     return RestClient.http(CONNECT).executor(threads).build();
   }
 
-  /** Returns the connectors of a configured server. */
+  /** Returns the connectors that read from the database server with the given name. */
   public SlotConnectors of(String server) {
     return new SlotConnectors(server, clusters);
   }
 
   /**
-   * Returns the status of each connector. If the monitor could not identify all relevant connectors
-   * of a cluster, the list has an additional status that reports this problem.
+   * Returns the status of each connector. A cluster may also have connectors that read from a monitored database, but that the monitor could not identify. The list then has an additional status that reports this problem.
    */
   public List<ConnectorStatus> statuses() {
     return clusters.stream().flatMap(ClusterWatch::statuses).toList();

@@ -5,8 +5,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A selection of dead letters. It never includes dead letters that arrive after the selection was
- * made.
+ * A selection of dead letters. It never includes dead letters that arrive after the selection was made.
+ *
+ * <p>To keep the records of one key in order, a consumer by default does not apply a record while an earlier record with the same key is a dead letter. The later record <i>waits behind</i> that dead letter.
  */
 public interface DeadLetters {
 
@@ -17,15 +18,13 @@ public interface DeadLetters {
   List<Count> counts();
 
   /**
-   * Asks the consumers to redrive the selected dead letters, and the later records with the same
-   * keys that wait behind them.
+   * Asks the consumers to redrive the selected dead letters, and the records that wait behind them.
    */
   void requestRetry();
 
   /**
    * Counts the records that are still unapplied after {@link #requestRetry} has been called on this
-   * object. The count includes the selected dead letters. It also includes the records with the
-   * same keys that wait behind them, even if those records arrived after the selection was made.
+   * object. The count includes the selected dead letters. It also includes the records that wait behind them, even if those records arrived after the selection was made.
    * The default implementation counts only the selected dead letters.
    */
   default List<Count> remaining() {
@@ -39,8 +38,7 @@ public interface DeadLetters {
   void discard();
 
   /**
-   * Counts the retry requests that these consumers have not finished, including those outside this
-   * selection.
+   * Counts the dead letters of the given consumers whose retry has been requested but has not finished. The count is not limited to this selection.
    */
   long pending(List<String> consumers);
 

@@ -14,7 +14,7 @@ public interface OutboxStore extends AutoCloseable {
    */
   StoreSession open() throws StoreException;
 
-  /** Counts a publish error for the outbox's status. It must not block. */
+  /** Counts a publish error, so that {@link #writeErrors} can later add it to the outbox's status. This method must not block. */
   void countError(String cause);
 
   /**

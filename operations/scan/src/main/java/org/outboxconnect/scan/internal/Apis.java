@@ -14,8 +14,9 @@ import org.outboxconnect.scan.internal.Routine.Scope;
 /**
  * Recognizes the calls and annotations of libraries that publish messages, write to databases or
  * begin transactions. The scanner of {@code outboxctl scan} uses these rules to find dual writes in
- * an application's source code. In a call such as {@code orders.save(order)}, the receiver is the
- * object before the dot.
+ * an application's source code.
+ *
+ * <p>Many rules depend on the name or type of a call's <i>receiver</i>, which is {@code orders} in the call {@code orders.save(order)}.
  */
 final class Apis {
 
@@ -262,10 +263,7 @@ final class Apis {
   }
 
   /**
-   * Returns the scope in which code runs, such as in a transaction or after the commit. The code is
-   * either a callback that is passed to the named method, or the named method itself if it is a
-   * transaction hook such as {@code afterCommit}. If the names do not determine a scope, the result
-   * is {@code outer}, the scope of the surrounding code.
+   * Derives a scope, such as "in a transaction" or "after the commit", from the names of a method and its receiver. The scope applies to the callbacks that are passed to the method. If the method is itself a transaction hook, such as {@code afterCommit}, the scope applies to its body. If the names imply no scope, the result is {@code outer}, the scope of the surrounding code.
    */
   static Scope scopeOf(String receiver, String name, Scope outer) {
     String owner = receiver.toLowerCase(Locale.ROOT);

@@ -19,11 +19,9 @@ import org.outboxconnect.storeadmin.Finding;
  * until certain standbys have received the WAL, and can make commits wait for synchronous standbys.
  * The queries need no privilege, but return more information to a member of {@code pg_monitor}.
  *
- * <p>This class also checks the standbys' copies of a <i>failover slot</i>. That is a logical slot
- * that standbys copy, so that it survives a failover. The primary cannot see a copy directly. It
- * sees only the oldest {@code catalog_xmin} of the standby's slots, which the standby reports
- * through its physical slot. {@link StandbyCopy} judges the copy by that value. A <i>stale</i> slot
- * is a slot on the standby that does not advance, such as the slot that a former primary has kept.
+ * <p>This class also checks the standbys' copies of a <i>failover slot</i>. A failover slot is a logical slot that standbys copy, so that it survives a failover. A standby may lack the copy, or may have a <i>stale</i> slot instead. A stale slot is one that does not advance, such as the slot that a former primary has kept.
+ *
+ * <p>The primary cannot see a standby's slots directly. It sees only their oldest {@code catalog_xmin}, which the standby reports through its physical slot. {@link StandbyCopy} uses that value to judge whether the standby has a healthy copy.
  */
 public final class StandbySlots {
 
@@ -31,10 +29,9 @@ public final class StandbySlots {
 
   /**
    * Reads the state of each physical slot that the outbox's slots wait for. The setting {@code
-   * synchronized_standby_slots} lists those physical slots. Columns that PostgreSQL 17 has added
-   * are read through JSON, so that the query also runs on older servers. The pg_failover_slots
-   * extension has its own list of standby slots, and can be configured to wait for only some of
-   * them. The query includes that list only if the extension waits for all of its slots.
+   * synchronized_standby_slots} lists those physical slots. Columns that PostgreSQL 17 has added are read through JSON, so that the query also runs on older servers.
+ *
+ * <p>The extension pg_failover_slots has a similar list of physical slots, but can be configured to wait for only some of the listed slots. The query includes the extension's list only if the extension waits for all of them.
    */
   private static final String ENTRIES =
       """
@@ -167,12 +164,9 @@ public final class StandbySlots {
   }
 
   /**
-   * Whether a standby's copy of the slot is healthy although it looks stale in the last reading of
-   * {@link #watch}. A copy looks stale if it is behind the primary's slot, but under load a healthy
-   * copy may be behind at every reading. This method therefore does not require the copy to catch
-   * up. The copy counts as healthy if it was level with the primary's slot at the first reading. It
-   * also counts as healthy if it has advanced at all since that reading, because a stale slot never
-   * moves.
+   * Whether a standby's copy is healthy, although the last reading of {@link #watch} has classified it as stale.
+ *
+ * <p>A reading classifies a copy as stale when the copy is behind the primary's slot. Under load, however, a healthy copy may be behind at every reading, so this method does not require the copy to catch up. Either of two signs is enough: the copy was level with the primary's slot at the first reading, or the copy has advanced since the first reading. A slot that is really stale never advances.
    */
   private static boolean hasFollowed(Watched entry) {
     return entry.last.copy == StandbyCopy.STALE
@@ -220,10 +214,7 @@ public final class StandbySlots {
             row.getObject("catalog_age", Long.class),
             row.getLong("own_age"),
             row.getLong("oldest_age"));
-    // Treat the state of the standby's copy as unknown if the physical slot has a fault. Do the
-    // same if the copy seems to keep up while nothing reads the outbox's slot. Without a reader,
-    // the outbox's slot does not advance. A stale slot on the standby can then stay level with the
-    // outbox's slot, and so look like a healthy copy.
+    // The state of the standby's copy is unknown if no standby streams through the physical slot. The state is also unknown if the copy seems to keep up, but nothing is reading the outbox's slot. The outbox's slot then does not advance, so even a stale slot on the standby can stay level with it.
     boolean isHidden = fault != null || (copy == StandbyCopy.FOLLOWS && !row.getBoolean("is_read"));
     return new Entry(
         setting,

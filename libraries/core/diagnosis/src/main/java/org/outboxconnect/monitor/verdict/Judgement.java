@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
  * A verdict about a slot, with its evidence.
  *
  * @param verdict the slot's state
- * @param severity how much it matters
+ * @param severity how serious that state is
  * @param evidence the measurements that support the verdict
  * @param cause the likely cause, as a sentence. The sentence may begin with the problem's impact on
  *     the events, in the form "impact: reason"
- * @param actions what to do first, in order; at least three actions if the severity is {@link
+ * @param actions the steps that the operator should take, in order. There are at least three if the severity is {@link
  *     Severity#WARNING} or higher
- * @param kind selects the alert and the runbook; null if the slot is healthy
+ * @param kind the kind of finding, which selects the alert and the runbook; null if the slot is healthy
  * @param reason the text of {@code cause} without the part about the impact. Another finding, such
  *     as the one about late events, can state its own impact and then quote this text
  */

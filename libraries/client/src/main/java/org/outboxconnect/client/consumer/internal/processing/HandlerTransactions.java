@@ -26,8 +26,11 @@ import org.outboxconnect.client.internal.Backend;
 
 /**
  * Runs the transactions that call the handler, and decides whether a failure is caused by the
- * records or affects the whole consumer. An exception does not show whether a transaction has
- * committed, so this class checks whether the inbox has the records' rows. Not thread-safe.
+ * records or affects the whole consumer.
+ *
+ * <p>A transaction can have committed even though an exception was thrown, for example by a callback that runs after the commit. To find out whether it has, this class checks whether the inbox has the records' rows.
+ *
+ * <p>Not thread-safe.
  */
 final class HandlerTransactions {
 

@@ -70,9 +70,7 @@ final class ParallelProcessor implements Processor {
   private long checkDueAt = System.nanoTime();
 
   /**
-   * The offsets that the last batch reported as safe to commit to Kafka. {@link #wantsBatch}
-   * compares them with the current offsets, in order to notice when a thread of the pool has
-   * advanced {@code inbox_progress} itself.
+   * The offsets that the last batch reported as safe to commit to Kafka. Between two batches, a thread of the pool can also advance {@code inbox_progress}. {@link #wantsBatch} notices that by comparing these offsets with the current ones.
    */
   private volatile Map<TopicPartition, Long> reported = Map.of();
 
@@ -209,20 +207,15 @@ final class ParallelProcessor implements Processor {
   }
 
   /**
-   * Checks that {@code inbox_progress} is still at or beyond each checkpoint, and extends each
-   * partition's in-flight mark over the new records.
+   * Checks that {@code inbox_progress} is still at or beyond each checkpoint, and extends each partition's in-flight mark over the new records.
+ *
+ * <p>This method also detects a crash of the previous process. It passes a range of offsets for each partition to {@link Begun#begin}, which reports a crash if the range overlaps the partition's stored in-flight mark. The range depends on the partition: <ul> <li>If the partition is open, this process has written the mark, so the mark does not indicate a crash. The range is empty. <li>If the partition is not open yet, the range begins with the polled records. Those records alone might not reach the mark of a crashed process. The poll begins at the offset that was committed to Kafka, and that offset can lie far before the mark, because it is committed only after {@code inbox_progress} has advanced. The range is therefore extended by {@link #READ_AHEAD}, the most records that a consumer holds in memory. </ul>
    */
   private Begun begin(
       Tables tables, Batch batch, List<Received> records, Map<TopicPartition, Standing> open)
       throws SQLException {
     Map<TopicPartition, Range> ranges = batch.assignedRanges();
-    // Begun.begin reports a crash if a partition's range of polled offsets overlaps its stored
-    // in-flight mark. The ranges need two adjustments for that test. First, the mark of an open
-    // partition was written by this process, so it does not indicate a crash. An open partition
-    // therefore gets an empty range. Second, the poll of a partition that is not open yet begins at
-    // the offset that was committed to Kafka. That offset is committed only after inbox_progress
-    // has advanced, so the poll can lie far before the mark of a crashed process. To reach the
-    // mark, the range is extended by READ_AHEAD, the most records that a consumer holds in memory.
+    // Adjust the ranges for the detection of a crash, as described above.
     ranges.replaceAll(
         (partition, range) ->
             open.containsKey(partition) || range.first() == range.end()
@@ -303,10 +296,7 @@ final class ParallelProcessor implements Processor {
   /**
    * Removes the in-flight marks, so that an orderly stop does not look like a crash.
    *
-   * <p>A mark is kept for two kinds of record: those that were in flight during an earlier crash
-   * and are still unfinished, and a record that is waiting for its next attempt. Because of the
-   * mark, the partition's next consumer counts each attempt of these records before it calls the
-   * handler. An attempt then counts towards the record's limit even if it crashes the process.
+   * <p>A mark stays in two cases: a record was in flight during an earlier crash and is still unfinished, or a record has failed and is waiting for its next attempt. A record has only a limited number of attempts. For a record within a mark, the partition's next consumer counts each attempt before it calls the handler. The attempt thus counts even if it crashes the process.
    */
   private void unmark(Map<TopicPartition, Standing> standings) {
     Map<TopicPartition, Long> counted = new HashMap<>();

@@ -14,16 +14,11 @@ import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
- * Represents one call from a Spring Kafka listener container to its message listener. That listener
- * in turn calls an {@code @Idempotent} method, which is "the method" below. This object gives
+ * Represents one call from a Spring Kafka listener container to its message listener. That listener in turn calls an {@code @Idempotent} method inside a database transaction. The comments in this class refer to them as "the listener" and "the method". This object gives
  * {@link InboxAdvice} access to the records, and delays the method's acknowledgment until after the
  * commit. The method may acknowledge from any thread.
  *
- * <p>With a manual ack mode, only acknowledged records may keep their inbox rows, so that an
- * unacknowledged record is applied again when it is redelivered. {@link ManualAcks} removes the
- * rows of the unacknowledged records. It normally does so inside the transaction. But if the
- * application has registered a transaction callback, that callback may still acknowledge. The rows
- * are then removed after the commit, when the callbacks have run.
+ * <p>Each record gets an inbox row before the method is called. With a manual ack mode, a record that the method has not acknowledged must be applied again when it is redelivered, but its inbox row would make it a duplicate. {@link ManualAcks} therefore removes the rows of unacknowledged records, normally inside the transaction. If the application has registered a transaction callback, however, that callback may still acknowledge a record. The removal is then postponed until the transaction has committed and its callbacks have run.
  *
  * <p>An acknowledgment is <i>late</i> if it comes after the record's inbox row has been removed.
  * The row must then be written again, in a new transaction.
@@ -144,7 +139,7 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
     afterCallbacks = null;
   }
 
-  /** How many of the given records the method has acknowledged. */
+  /** How many of the records in {@link #given} the method has acknowledged. */
   synchronized int acknowledged() {
     return target instanceof ListenerAdapters.Implied ? given.size() : acknowledged;
   }
@@ -207,8 +202,7 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   }
 
   /**
-   * Returns the positions of the given records that precede the index that the method passed to
-   * {@code nack}.
+   * Returns the positions of the records in {@link #given} whose index is lower than the index that was passed to {@code nack}.
    */
   synchronized Set<RecordPosition> beforeRejected() {
     return given.stream()
@@ -247,10 +241,7 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
    * Passes an acknowledgment to the container, or defers it while the transaction is open.
    *
    * <p>A late acknowledgment needs a new transaction, which writes the removed inbox rows again.
-   * While the listener is still running, such an acknowledgment may come from a callback of the
-   * commit. During that callback, the finished transaction still holds its connection, so the new
-   * transaction could have to wait for that connection. A late acknowledgment is therefore deferred
-   * further, until the listener has returned.
+   * Suppose that a late acknowledgment comes from a callback that runs just after the commit. The committed transaction still holds its connection at that time, so the new transaction could have to wait for that connection. A late acknowledgment is therefore deferred until the listener has returned, even if the method's transaction has already ended.
    */
   private synchronized void send(int count, Runnable acknowledgment) {
     acknowledged = Math.max(acknowledged, count);
