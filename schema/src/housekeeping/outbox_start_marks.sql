@@ -1,15 +1,17 @@
--- Records a new baseline for an outbox in outbox_marks. Its callers include outbox_mark_published, outbox_resend and the
--- registration of the CDC relay.
+-- Records a new baseline for an outbox in outbox_marks. The baseline is a value of the outbox's column "position", chosen
+-- so that every row with a higher position reaches the slot. The callers of this function include outbox_mark_published,
+-- outbox_resend and the registration of the CDC relay.
 --
 -- A slot never delivers the rows that were committed before the slot was created, so outbox_mark_published must not mark
--- those rows as published. The baseline tells them apart from later rows. It is a value of the outbox's column "position",
--- and every row above it reaches the slot.
+-- those rows as published. It therefore marks only rows above the baseline.
 --
 -- The caller must already have checked that the slot and the publication exist. This function then takes the outbox's
--- highest position as the baseline. Any row with a higher position commits later, and thus after the slot was created. The
--- function also clears the list of rows that outbox_mark_published had noted for marking in its next call.
+-- highest position as the baseline. Any row with a higher position commits later, and thus after the slot was created.
 --
--- If the publication has been dropped since the caller's check, the function records no baseline, and deletes the earlier
+-- Each call of outbox_mark_published stores in outbox_marks a list of rows that a later call is to mark. This function
+-- clears that list.
+--
+-- If the publication has been dropped since the caller's check, this function records no baseline, and deletes the earlier
 -- baseline.
 CREATE FUNCTION outbox_start_marks(outbox regclass, slot name, publication name, shards integer) RETURNS void
 LANGUAGE sql

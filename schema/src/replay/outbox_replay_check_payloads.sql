@@ -1,11 +1,11 @@
--- Fails if the outbox's relay cannot publish ("carry") one of the events with these IDs. To replay an event means to
--- publish it again. outbox_replay_step and outbox_note_unmarked call this function for the events that they replay.
+-- Fails if the outbox's relay cannot publish ("carry") one of the events with these IDs. outbox_replay_step and
+-- outbox_note_unmarked call this function for the events that they replay. To replay an event means to publish it again.
 --
--- Only binary events and tombstones are checked. They are recognized by the header __connect.outbox.payload. The function
--- fails for such an event in two cases:
+-- The function checks only the events that have the header __connect.outbox.payload. Binary events and tombstones have that
+-- header. So does every event that names its own topic instead of using the topic of its aggregate type. The function fails
+-- for an event with that header in two cases:
 -- - The relay does not support binary payloads and tombstones.
--- - The event names its own topic instead of using the topic of its aggregate type, and the relay's setting explicit.topics
---   does not list the named topic.
+-- - The event names its own topic, and the relay's setting explicit.topics does not list that topic.
 CREATE FUNCTION outbox_replay_check_payloads(outbox regclass, ids uuid[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

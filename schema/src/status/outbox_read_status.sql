@@ -14,9 +14,9 @@
 -- a parked event for a retry at that moment. With two statements, the first could count the event as parked, and the second
 -- could then report the same event as late.
 --
--- Two variables hold the start of the longest wait. Neither of them considers the fallback rows.
--- - waiting_since is the earliest time since which an undelivered event may have been waiting, even a parked event.
--- - relayed_until is computed in the same way, but ignores the parked events.
+-- Steps 2 to 4 store the times that they find in the following two variables. Both variables ignore the fallback rows.
+-- - waiting_since is the time since which the oldest undelivered event may have been waiting. Parked events count.
+-- - relayed_until is the time since which the oldest undelivered event that is not parked may have been waiting.
 CREATE FUNCTION outbox_read_status() RETURNS TABLE(outbox_table text, relay text, slot_name text, publication_name text, shards integer, messages boolean, max_event_age interval, fallback_rows bigint, problem text, possible_gap text, possible_gap_at timestamptz, slots text[], relay_delay interval, heartbeat_age interval, fallback_age interval, parked_events bigint, parked_event_id uuid, parked_reason text, publish_errors bigint, last_publish_error text, last_publish_error_at timestamptz, quarantined_events bigint, problem_code text, fallback_rows_estimated boolean, parked_events_estimated boolean, unfinished_check text)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET jit = off

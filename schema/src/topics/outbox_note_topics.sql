@@ -7,13 +7,14 @@
 --
 -- A new list normally replaces the previous list with the same relay name. The name 'polling relay' is the exception.
 -- During a rolling deployment, polling relays with different lists run side by side, so several lists can have that name.
--- Writers may use the topics of all these lists. Each polling relay keeps renewing its own list by registering again, and a
--- list expires if it has not been renewed for a minute.
+-- Writers may use the topics of all these lists. Each polling relay keeps renewing its own list by registering again. A
+-- polling relay's list expires if it has not been renewed for a minute.
 --
 -- There are two cases:
--- - The given list is already recorded, and no other list has to be deleted. If the list belongs to a polling relay, is not
---   empty and was last renewed more than 20 seconds ago, the function renews it. Otherwise the function does nothing.
--- - The given list is new, or another list has to be deleted. The function deletes the replaced or expired lists, and
+-- - The given list is already recorded, and there is no replaced or expired list to delete. The function then renews the
+--   given list if that list belongs to a polling relay, is not empty and was last renewed more than 20 seconds ago. It
+--   changes nothing else.
+-- - The given list is new, or there is a replaced or expired list. The function deletes the replaced or expired lists, and
 --   records the given list. The accepted topics are part of the source code of the write functions. So if the accepted
 --   topics have changed, the function also regenerates the write functions.
 CREATE FUNCTION outbox_note_topics(outbox regclass, relay text, listed text[]) RETURNS void

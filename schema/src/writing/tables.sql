@@ -22,8 +22,8 @@ CREATE TABLE outbox (
 
   -- The constraints refuse an event that the relay could never deliver. Unless the relay parks or quarantines such an
   -- event, that one event would stop all the others. COLLATE "C" makes the meaning of a-z and of whitespace independent of
-  -- the database's locale. The conditions are short because PostgreSQL parses them again for each INSERT. The length of a
-  -- condition therefore affects the cost of a write more than the length of the checked value does.
+  -- the database's locale. PostgreSQL parses the conditions again for each INSERT, so they are kept short. A long condition
+  -- slows a write down more than a long value in the checked column does.
   CONSTRAINT outbox_aggregate_type_topic_characters CHECK (
     aggregate_type COLLATE "C" !~ '[^a-zA-Z0-9._-]|^\.{0,2}$'),
   -- Kafka allows 249 characters in a topic name, and the suffix '.events' takes 7 of them.

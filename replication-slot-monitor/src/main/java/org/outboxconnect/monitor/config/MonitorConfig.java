@@ -14,14 +14,13 @@ import org.outboxconnect.monitor.verdict.Thresholds;
  * All settings of one monitor. The record is immutable. Its settings are valid, and consistent with
  * each other.
  *
- * @param listen where HTTP is served
+ * @param listen the address on which the monitor serves HTTP
  * @param pollInterval time between two polls of a server
- * @param historyDirectory the directory in which the monitor saves each server's WAL history, on
- *     which its forecasts are based; null if the history is not kept across restarts
+ * @param historyDirectory the directory in which the monitor saves each server's WAL history. The monitor bases its forecasts on that history. Null if the history is not kept across restarts
  * @param thresholds the thresholds at which the monitor raises findings
  * @param servers the servers to monitor; at least one, with distinct names
  * @param connectClusters the Kafka Connect clusters whose connectors read the monitored slots
- * @param webhooks where alerts go
+ * @param webhooks the webhooks to which the monitor sends alerts
  * @param externalUrl the URL at which people reach the monitor; alerts use it to link to the
  *     runbooks that the monitor serves
  */
@@ -63,10 +62,9 @@ public record MonitorConfig(
   }
 
   /**
-   * Where HTTP is served.
-   *
-   * @param host name or address to bind
-   * @param port port; 0 for any free one
+   * The address on which the monitor serves HTTP.
+ * @param host the host name or IP address to bind to
+ * @param port the TCP port; 0 for any free port
    */
   public record Listen(String host, int port) {
 

@@ -70,7 +70,7 @@ public final class LogicalMessage {
     return text.flatMap(MessageRow::read);
   }
 
-  /** Returns the outbox table that the message's prefix names; empty if the name is not valid. */
+  /** Returns the outbox table that the message's prefix names; empty if the prefix is malformed. */
   public Optional<MessageTable> table() {
     if (table == null) {
       table = MessageTable.of(prefix).orElse(null);

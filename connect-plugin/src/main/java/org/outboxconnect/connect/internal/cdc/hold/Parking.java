@@ -34,7 +34,7 @@ public final class Parking {
 
   /**
    * Logs that the task omits an event that the slot has redelivered. The event is omitted because
-   * an operator has discarded it, or because its retry has been delivered. Call it on the task's
+   * an operator has discarded it, or because a retry has already delivered it. Call it on the task's
    * thread.
    */
   void reportOmitted(String eventId) {

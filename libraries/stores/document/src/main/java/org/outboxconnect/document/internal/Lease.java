@@ -21,10 +21,7 @@ import org.outboxconnect.relay.store.StoreSession;
  * relays, with the buckets that each session owns. An entry in that list is called a <i>member</i>,
  * and is the stored form of a lease. Thread-safe.
  *
- * <p>Expiry does not compare the clocks of different machines. Instead, each member counts its
- * renewals. If another member sees the same count for a whole timeout, it removes the member that
- * has stopped renewing. The observing member measures that timeout with its own monotonic timer. So
- * a member keeps its buckets for at least a timeout from the start of its last renewal.
+ * <p>Expiry does not compare the clocks of different machines. Instead, each member stores a count of its renewals, and the other sessions watch that count. Suppose that session A stops renewing. Session B notes, on its own monotonic timer, when it first saw A's current count. If the count is still the same a whole timeout later, B removes A's member. B cannot have seen that count before A began its last renewal. So A keeps its buckets for at least a timeout from the start of that renewal.
  */
 final class Lease {
 
@@ -99,9 +96,7 @@ final class Lease {
   }
 
   /**
-   * Whether a member has not renewed for a whole timeout. It is safe to remove such a member even
-   * if it has renewed since this state was read, because the compare-and-swap that stores the
-   * removal then fails.
+   * Whether a member has not renewed for a whole timeout. The caller can safely remove such a member, even though the member may have renewed since the caller read the shared state. The shared state is written with a compare-and-swap, so a renewal in between makes the removal fail.
    */
   private boolean isSilent(String session, SharedState.Member member) {
     long now = nanoTime.getAsLong();
@@ -125,8 +120,7 @@ final class Lease {
   }
 
   /**
-   * Checks that the session still owns its buckets, and throws if it does not. A recent renewal is
-   * proof enough, so this method contacts the store only if the renewal is overdue.
+   * Checks that the session still owns its buckets, and throws if it does not. A renewal that began less than a timeout ago is proof enough. Without such a renewal, or if the lease is known to have expired, this method contacts the store and tries to renew.
    */
   void confirm(String feedProblem) {
     if (hasExpired || nanoTime.getAsLong() - renewedNanos >= timeout.toNanos()) {
@@ -135,9 +129,7 @@ final class Lease {
   }
 
   /**
-   * Joins the relays that share the buckets, and returns this session's share. A share consists of
-   * the number of those relays, and this relay's index among them. The result is cached from the
-   * last renewal, which saves a read each time, because the relay calls this method every second.
+   * Returns this session's share, which consists of the number of relays that divide the buckets among themselves, and this relay's index among them. The first call adds this relay to those relays. The relay calls this method every second, so later calls save a read by returning the share that was cached at the last renewal.
    */
   StoreSession.Share share() {
     if (!isBalanced) {
@@ -172,10 +164,7 @@ final class Lease {
    * relay stores its destination in its member. A relay compares its own destination with the
    * result of this method, and fails if they conflict.
    *
-   * <p>This is the only method of the lease that uses the other members' clocks to decide whether
-   * those members are alive. Counting their renewals would not work here, because a relay that
-   * fails on a conflict does not run long enough to observe a renewal. The ownership of buckets
-   * does not depend on this method.
+   * <p>To decide whether a member is alive, this method uses the time of the member's last renewal, which comes from another machine's clock. It cannot watch the count of renewals instead, because a relay that finds a conflict fails before it could see that count change. No other method of the lease relies on another machine's clock, and the ownership of buckets does not depend on this method.
    */
   Map<Integer, String> destinations() {
     Map<Integer, String> peers = new HashMap<>();
@@ -202,8 +191,7 @@ final class Lease {
 
   /**
    * Returns the buckets that the {@link Fence} owned at the last renewal. The fence is a member
-   * that stands for no real relay. It owns the buckets that have held events, so that relays of
-   * earlier releases, which may not see held events, cannot take those buckets.
+   * that stands for no real relay. It owns the buckets that contain held events, such as events that wait behind a parked event. A relay of an earlier release may not see held events, and would send later events ahead of them. The fence keeps such a relay from taking those buckets.
    */
   Set<Integer> fenced() {
     return fenced;

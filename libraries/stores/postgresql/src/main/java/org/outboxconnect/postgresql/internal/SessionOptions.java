@@ -11,8 +11,7 @@ import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 public final class SessionOptions {
 
   /**
-   * Disables the lock timeout, so that reading events and marking them as published wait for as
-   * long as a lock lasts.
+   * The value of {@code lock_timeout}, which disables that timeout. When the relay reads events or marks them as published, it waits for a lock for as long as the lock is held.
    */
   static final String LOCK_TIMEOUT = "0";
 
@@ -27,7 +26,7 @@ public final class SessionOptions {
   /**
    * The settings of each of the relay's database sessions. With the TCP keepalives, the server
    * notices within 25 seconds that the relay's host has vanished, and then frees that relay's
-   * locks. Each query is planned only once, because planning takes five times as long as reading a
+   * locks. With {@code force_generic_plan}, each query is planned only once. This matters because planning takes five times as long as reading a
    * few events. The {@code enable_*} settings make the plans use the index on the outbox's column
    * {@code position}. Without them, the planner could avoid the index if the table has just filled
    * up, and its statistics still describe it as empty.
