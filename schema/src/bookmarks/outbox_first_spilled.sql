@@ -1,10 +1,12 @@
--- Returns the place of a slot's first spilled event, or NULL if the slot has no spilled events. The column "place" of
--- outbox_held numbers the events in the order in which the slot delivered them, and is negative for spilled events.
--- outbox_advance_bookmarks, outbox_cdc_spill_state and outbox_cdc_spill_reader call this function.
+-- Finds a slot's first spilled event in the table outbox_held, and returns the value of its column "place". The result is
+-- NULL if the slot has no spilled events. The column numbers the events in the order in which the slot delivered them, and
+-- is negative for spilled events. outbox_advance_bookmarks, outbox_cdc_spill_state and outbox_cdc_spill_reader call this
+-- function.
 --
--- To skip the dead index entries of delivered events, the search starts at a place that outbox_advance_bookmarks has
--- stored. That stored place is called a "bookmark". The search starts at the beginning if there is no bookmark, or if
--- outbox_bookmark rejects the bookmark, for example because more events have been spilled since the bookmark was stored.
+-- Delivered events are deleted from the table, but leave dead entries at the start of its index. To let the search skip
+-- those entries, outbox_advance_bookmarks stores a place at which the search can start. That stored place is called a
+-- "bookmark", and the function outbox_bookmark reads it. The search starts at the beginning if there is no bookmark, or if
+-- the bookmark is out of date, for example because more events have been spilled since it was stored.
 CREATE FUNCTION outbox_first_spilled(slot text) RETURNS bigint
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off

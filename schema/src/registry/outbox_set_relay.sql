@@ -12,17 +12,19 @@
 -- "messages" is true if the relay reads logical decoding messages. NULL keeps the current setting if the kind of relay
 -- stays the same, and means false if the kind changes.
 --
--- 1. The function refuses to hand the outbox to the polling relay while outbox_held has events of that outbox, because only
+-- The function takes three steps:
+--
+-- 1. It refuses to hand the outbox to the polling relay while outbox_held has events of that outbox, because only
 --    OutboxCdcSource sends those events.
 -- 2. It updates the registry, and regenerates the write functions. Suppose that the old write functions wrote logical
 --    decoding messages, and the new ones do not. Open transactions can still commit messages that the old functions wrote.
---    The function therefore stores a deadline in the registry's column messages_until, which lets the relay accept messages
---    for up to one more day.
--- 3. It cleans up after OutboxCdcSource. That connector counts as having left a slot if every outbox of the slot has the
---    relay "polling" or "unknown". If the connector has left one of this outbox's slots, the function stops the safety
---    copies for that slot. It also removes the connector's heartbeats, and the values that the connector has recorded in
---    outbox_slots. If the heartbeats stayed, their age would make the slot look stalled. If the connector's last confirmed
---    LSN stayed, a slot that advanced beyond that LSN would look as if it had skipped WAL.
+--    This function therefore stores a deadline in the registry's column messages_until, which lets the relay accept
+--    messages for up to one more day.
+-- 3. It cleans up each of this outbox's slots that OutboxCdcSource has left. The connector counts as having left a slot if
+--    every outbox of the slot has the relay "polling" or "unknown". The function makes writers stop storing safety copies
+--    for such a slot. It also deletes the connector's records of the slot, which are its heartbeats and its values in
+--    outbox_slots. Old heartbeats would make the slot look stalled. The values in outbox_slots include the connector's last
+--    confirmed LSN. If the slot later advanced beyond that LSN, it would look as if the slot had skipped WAL.
 CREATE FUNCTION outbox_set_relay(relay text, messages boolean DEFAULT NULL, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

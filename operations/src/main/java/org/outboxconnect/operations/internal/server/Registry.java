@@ -72,8 +72,9 @@ public final class Registry {
   private Registry() {}
 
   /**
-   * Returns the registered outboxes. The query derives {@link Outbox#hadSlot} from several signs,
-   * one of which is a row for the outbox in the housekeeping table {@code outbox_marks}. If the
+   * Returns the registered outboxes.
+   *
+   * <p>{@link Outbox#hadSlot} says whether writers have relied on a slot to deliver their events. The query infers that from several signs. One sign is that the housekeeping table {@code outbox_marks} has a row for the outbox. If the
    * current role cannot read that table, the query ignores this sign. {@code hadSlot} can then be
    * false although the outbox has had a slot.
    */

@@ -19,9 +19,7 @@ import org.outboxconnect.storeadmin.PendingEvents.State;
 final class Blockers {
 
   /**
-   * One line of the output of {@code parked list --group}. Each pending event is assigned to a
-   * group by three properties of the event that blocks it: the reason why that event is
-   * undelivered, its topic and its aggregate type. The line counts the group's parked events and
+   * One line of the output of {@code parked list --group}. Pending events belong to the same group if their blocking events have the same topic, the same aggregate type and the same reason for being undelivered. The line counts the group's parked events and
    * its waiting events.
    */
   record Group(

@@ -8,7 +8,7 @@ import java.util.stream.LongStream;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 
 /**
- * The held events of one installation, as the current database connection sees them. An
+ * Gives access to the held events of one installation, through the current database connection. An
  * <i>installation</i> is a database schema in which the outbox migrations have run. Only the task's
  * thread may use this class.
  *

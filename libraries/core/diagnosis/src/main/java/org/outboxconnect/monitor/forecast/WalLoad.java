@@ -11,16 +11,12 @@ import java.util.OptionalDouble;
  * history, the forecast is the shorter of two estimates:
  *
  * <ul>
- *   <li>The <i>replay</i> assumes that the server will write as much WAL in each coming minute as
- *       it did in the same minute one day earlier. This estimate anticipates nightly and hourly
- *       batch jobs. For example, it warned 4 hours before a nightly job, whereas the second
- *       estimate alone gave only 7 minutes of warning.
+ *   <li>The first estimate ({@link #replay}) assumes that the server will write as much WAL in each coming minute as it did in the same minute one day earlier. This estimate anticipates nightly and hourly batch jobs. In one example with a nightly job, it gave 4 hours of warning, whereas the second estimate alone gave only 7 minutes.
  *   <li>The second estimate assumes that the mean rate of the last hour continues. It is needed to
  *       detect a change in load.
  * </ul>
  *
- * <p>With less than 24 hours of history, the forecast has low confidence and uses the higher of the
- * 5-minute mean and the overall mean.
+ * <p>With less than 24 hours of history, the forecast has low confidence. It then uses the mean rate of the last 5 minutes or the mean rate of the whole history, whichever is higher.
  */
 public final class WalLoad {
 
@@ -90,8 +86,7 @@ public final class WalLoad {
     if (day == 0) {
       return Double.POSITIVE_INFINITY;
     }
-    // Count whole days first. Subtracting 1 leaves between 1 byte and one day's WAL for the last
-    // day.
+    // Count the whole days first, and then the minutes for the remaining bytes. Subtracting 1 ensures that at least 1 byte remains, as minutesUntil requires, even if "room" is an exact multiple of one day's WAL.
     long wholeDays = (room - 1) / day;
     return (wholeDays * DAY + minutesUntil(room - wholeDays * day)) * MINUTE_SECONDS;
   }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param identity its name, type and database
  * @param use whether it is active
  * @param holds the WAL and row versions that it retains
- * @param wal whether that WAL is at risk
+ * @param wal whether the retained WAL is at risk of removal
  * @param flags its options for failover and two-phase commit
  * @param sender the walsender that streams the slot to its consumer; a reading without a value
  *     ({@code NOT_APPLICABLE}) if the slot is inactive
@@ -32,7 +32,7 @@ public record SlotSample(
   /**
    * A slot's name, type and database.
    *
-   * @param name unique in the server
+   * @param name the slot's name, which is unique on the server
    * @param logical false for a physical slot
    * @param plugin output plugin; null if physical
    * @param database database that it decodes; null if physical
@@ -64,9 +64,8 @@ public record SlotSample(
    * @param catalogXmin the slot's catalog_xmin, the transaction ID whose age is {@code
    *     catalogXminAge}; null if the slot has none
    * @param failoverXminAge the greatest age of a catalog_xmin among all failover slots of the
-   *     server, including those that are not watched; null if there is none
-   * @param failoverReplayed whether the standby that uses this physical slot has replayed the WAL
-   *     up to the oldest restart_lsn of the failover slots; null if unknown
+   *     server, including the slots that the monitor does not watch; null if there is none
+   * @param failoverReplayed for a physical slot, whether its standby has replayed the WAL up to the oldest restart_lsn of the server's failover slots; null if unknown
    */
   public record Holds(
       @Nullable Lsn restart,
@@ -114,9 +113,9 @@ public record SlotSample(
    * The optional features of a slot. A component is null if the server's version lacks the feature.
    *
    * @param twoPhase whether it decodes prepared transactions
-   * @param twoPhaseAt the LSN from which it does so
+   * @param twoPhaseAt the LSN from which it decodes prepared transactions
    * @param failover whether it is copied to standbys
-   * @param synced whether it is such a copy
+   * @param synced whether it is a standby's copy of a slot on the primary
    */
   public record Flags(
       @Nullable Boolean twoPhase,

@@ -7,8 +7,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The list of explicit topics, which an event may name instead of using the topic of its aggregate
- * type. An entry is a name, or a pattern in which {@code .*} stands for any characters. Immutable.
+ * The list of explicit topics. An event normally goes to the topic of its aggregate type, but may name one of the explicit topics instead. An entry of the list is a topic name, or a pattern in which {@code .*} stands for any characters. Immutable.
  */
 public final class ExplicitTopics {
   /** The key of the relay's setting that holds this list. */
@@ -29,7 +28,7 @@ public final class ExplicitTopics {
   private final Pattern any;
 
   /**
-   * Parses the names and patterns. It also accepts {@code \.} for a dot.
+   * Parses the names and patterns. A dot in an entry may also be written as {@code \.}, as in a regular expression.
    *
    * @throws InvalidInputException if an entry is neither a name nor such a pattern
    */

@@ -9,11 +9,9 @@ import org.outboxconnect.relay.store.Parked.State;
  * attempts to send the event. {@link HeldEvents} tracks all such events.
  *
  * <p>If an event is parked for a failure in an SMT or a converter, the relay retries it
- * automatically, a limited number of times. The number of these retries is not stored separately,
- * but is derived from the stored attempts and the stored reason. When the event is parked, {@link
- * #attempts} is set to a starting value that depends only on the reason and the configured maximum
- * of attempts. Each failed retry adds one. The number of failed retries is therefore the attempts
- * minus the starting value, even after a relay has loaded the event again.
+ * automatically, a limited number of times. The database stores the event's attempts and the reason for parking it, but no separate count of these retries. This class derives that count as follows.
+ *
+ * <p>When the event is parked, {@link #attempts} is set to a starting value. Each failed retry adds one, so the number of failed retries is the attempts minus the starting value. The starting value depends only on the reason and on the configured maximum of attempts. A relay can therefore compute that value again after it has loaded the event from the database.
  */
 final class HeldEvent {
 
@@ -80,9 +78,9 @@ final class HeldEvent {
 
   /**
    * The starting value of {@link #attempts} for an event that is parked for a failure in an SMT or
-   * a converter. If the connector could reproduce the failure, it parks the event after one
-   * attempt. If it could not, the exception is unknown and the reason is {@link
-   * Refusal#UNKNOWN_IN_CHAIN}. The event is then parked after {@code maxAttempts} attempts.
+   * a converter. The value is the number of attempts after which such an event is parked.
+ *
+ * <p>To learn the exception, the connector tries to reproduce the failure with a copy of the SMTs and converters. If the failure recurs, the event is parked after one attempt. Otherwise, the exception stays unknown, and the event is parked after {@code maxAttempts} attempts, with the reason {@link Refusal#UNKNOWN_IN_CHAIN}.
    */
   private int attemptsBeforeParking(int maxAttempts) {
     return reason.equals(Refusal.UNKNOWN_IN_CHAIN) ? maxAttempts : 1;

@@ -78,9 +78,7 @@ final class TableScan {
 
   /** Reads the next batch. Returns empty if the sequence was reset. */
   Optional<Batch> read(Query query) throws SQLException {
-    // The position "settled" cannot pass the horizon. So advance the horizon if rows have been read
-    // above "settled", to let later queries start above those rows. Also advance it if events have
-    // to wait. The queries do not return those events, but should start above them too.
+    // Queries start at the position "settled", which cannot pass the horizon. Advance the horizon when that could let later queries start higher. That is the case if rows above "settled" have been read. It is also the case if some events have to wait, because the queries would keep scanning those events without returning them.
     if ((settled < lastRead || settled == Long.MIN_VALUE || excludesEvents(query))
         && System.nanoTime() - nextHorizonNanos >= 0) {
       horizon.advance();
@@ -148,8 +146,7 @@ final class TableScan {
    * Makes the next query start at the first position, and also resets {@link #reached}. Call this
    * method when rows that earlier queries excluded no longer have to wait.
    *
-   * <p>Those rows may precede a parked event, and a retry of that event must not be sent before
-   * them. The relay retries a parked event only if {@link #hasReached} is true for its position.
+   * <p>One of those rows may be an earlier event of the same aggregate as a parked event. A retry of the parked event must not be sent before that row. The relay retries a parked event only if {@link #hasReached} is true for its position.
    * Resetting {@code reached} therefore delays the retry until the queries have read the earlier
    * rows.
    */
