@@ -1,25 +1,28 @@
 -- Guesses which columns of an application's table may decide whether a row is "waiting", which means that the row still has
 -- to be sent. If there are such columns, outbox_adopt asks the operator for the condition that selects the waiting rows.
 --
--- The "marker" is the column in which the table records that a row is published. A row is "marked" if that column is set,
--- and "unmarked" if it is not.
+-- The "marker" is the column that is set when a row has been published. A row is "marked" if that column is set, and
+-- "unmarked" if it is not.
 --
 -- The function considers only the columns that do not supply a field of the event. It returns such a column in these cases:
 -- 1. The column's name suggests a state, as "status" or "cancelled" does.
--- 2. A check constraint relates the column to the marker or lists the column's allowed values, or a partial index selects
---    rows by the column.
--- 3. reads_rows is true, and a sample of the rows shows one of two patterns. In the first pattern, the column is a
---    timestamp that is set in some unmarked rows, but is NULL in other rows. In the second, all marked rows have the same
---    short value in the column, and no unmarked row has that value.
+-- 2. The table's definition suggests a state. Either a check constraint mentions both the column and the marker, or a check
+--    constraint lists the column's allowed values, or the WHERE clause of a partial index mentions the column.
+-- 3. The argument reads_rows lets the function read a sample of the rows, and the sample shows one of two patterns. In the
+--    first pattern, the column is a timestamp that is set in some unmarked rows, but is NULL in other rows. In the second,
+--    all marked rows have the same short value in the column, and no unmarked row has that value.
 -- 4. The column is a boolean or an enum, and is not sent as a header.
 --
--- Before the adoption, another relay has published the table. That relay may use columns to keep track of its attempts, for
--- example for the last error or a lock. The function ignores these columns, because they do not say whether a row is
--- waiting. The exception is a count of attempts, because that relay may give up on a row at some count. The function
--- returns such a count column if a sampled unmarked row has three or more attempts.
+-- Before the adoption, the application's previous relay has published the table's rows. That relay may keep track of its
+-- attempts in further columns, such as the last error or a lock. The function ignores those columns, because they do not
+-- say whether a row is waiting. A column that counts the attempts is an exception, because the previous relay may give up
+-- on a row after some number of attempts. The function returns that column if an unmarked row in the sample has three or
+-- more attempts.
 --
--- In the result, "description" is the column's name, with its sampled values if there are few. "example" is an example of a
--- condition on the column, for the hint to the operator. is_likely is false if only case 4 applies.
+-- The result has a row for each column found:
+-- - "description" is the column's name, followed by its sampled values if there are only a few.
+-- - "example" is a possible condition on the column, which the operator is shown as a hint.
+-- - is_likely is false if only case 4 applies.
 CREATE FUNCTION outbox_adoption_state_columns(adoption outbox_adoptions, reads_rows boolean) RETURNS TABLE (description text, example text, is_likely boolean)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

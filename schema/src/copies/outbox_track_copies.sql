@@ -2,10 +2,11 @@
 -- copies. The functions that handle heartbeats, spills and the restoring of copies call this function before they use the
 -- row.
 --
--- The column read_from is the LSN since which the slot has skipped no WAL. The slot delivers the events after that LSN, so
--- only the safety copies before that LSN have to be restored. The initial value depends on whether copies already exist:
+-- The row's column read_from is an LSN after which the slot has skipped no WAL. The slot itself delivers the events after
+-- that LSN, so only earlier events have to be restored from their safety copies. The initial value of read_from depends on
+-- whether copies already exist:
 --
--- - If there are no copies, read_from starts at 0/0.
+-- - If there are no copies, there is nothing to restore, and read_from starts at the lowest LSN, 0/0.
 -- - If there are copies, they were made for another slot, and this slot cannot be assumed to deliver their events.
 --   read_from then starts as NULL, which means that the LSN is unknown until a connector has started to read the slot.
 CREATE FUNCTION outbox_track_copies(slot text) RETURNS void

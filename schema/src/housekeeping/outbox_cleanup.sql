@@ -1,11 +1,13 @@
 -- Deletes up to "batch" rows that were published more than "keep" ago, and returns their number. Housekeeping jobs call
--- this function. A replay publishes stored events again, so the function skips the rows that a running replay has yet to
--- publish. The argument "outbox" can also be an adopted table, which is an application's own table whose inserts a trigger
--- forwards to an outbox.
+-- this function. The argument "outbox" can also be an adopted table. That is an application's own table, from which a
+-- trigger forwards each new row to an outbox.
 --
--- The function checks that the cutoff, now() - keep, is in the past. It would not be enough to check that "keep" itself is
--- positive. PostgreSQL considers '1 month -29 days' positive, but subtracting that interval across February can give a
--- cutoff in the future.
+-- An operator can start a replay, which publishes stored events again. The function does not delete the rows that a running
+-- replay has yet to publish.
+--
+-- The function checks that the cutoff, now() - keep, is not in the future. It would not be enough to check that "keep"
+-- itself is positive. PostgreSQL considers '1 month -29 days' positive, because it counts a month as 30 days. But if the
+-- month that is subtracted is a February of 28 days, the cutoff is tomorrow.
 --
 -- The DELETE selects its rows by id, but also repeats the conditions of its subquery. The id alone is not enough: in a
 -- partitioned outbox, two partitions can each have a row with the same id, and perhaps only one of those rows has expired.

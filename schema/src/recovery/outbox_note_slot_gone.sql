@@ -6,12 +6,14 @@
 -- The table outbox_slots has a row for each known slot. This function deletes the row of a lost slot, and outbox_slot_made
 -- adds a row again after a new slot has been created. The function takes these steps:
 --
--- 1. It handles each lost slot that the connector has used, but that has no row in outbox_slots. An earlier call has
---    deleted that row and recorded a gap. Suppose that a new slot was created after that call, and that writers relied on
---    the new slot. If the new slot was lost too before outbox_slot_made ran, nothing shows that it ever existed. The
---    function cannot rule this out, so it extends the gap to the present.
--- 2. It handles each lost slot that still has a row in outbox_slots. It deletes the row, and records the gap.
--- 3. It deletes the slot's entries in outbox_marks, which say which outbox rows the slot has seen.
+-- 1. It extends the gap to the present for each lost slot that the connector has used, but that has no row in outbox_slots.
+--    The row is missing because an earlier call has deleted it and recorded a gap. Since that call, a new slot of the same
+--    name may have been created, and writers may have relied on it. If the new slot was lost too before outbox_slot_made
+--    ran, nothing shows that it ever existed. The function cannot rule this out, so it assumes that later events may be
+--    missing too.
+-- 2. It records a gap for each lost slot that still has a row in outbox_slots, and deletes that row.
+-- 3. It deletes the slot's rows in outbox_marks. Housekeeping uses that table to tell which outbox rows the slot has
+--    delivered.
 --
 -- The function returns true if it has changed something. The caller then has to commit before it creates a new slot,
 -- because PostgreSQL cannot create a logical slot in a transaction that has written.

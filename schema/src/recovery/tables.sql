@@ -4,9 +4,9 @@
 -- - "since" is the start of the period. Every event up to that time had been delivered.
 -- - "until" is the end of the period. The gap does not affect later events.
 -- - "noted_at" shows whether "until" is still up to date. Every function that records a gap stores the current time in
---   outbox_registry.possible_gap_at. Only outbox_record_gap also updates "until", and it stores that same time in noted_at.
---   If possible_gap_at differs from noted_at, another function has therefore recorded a gap since. The period then ends at
---   possible_gap_at instead of "until".
+--   outbox_registry.possible_gap_at. Only outbox_record_gap also updates "until". When it does, it sets noted_at to the
+--   same time as possible_gap_at. So if those two columns differ, another function has recorded a later gap, and "until" is
+--   out of date. The period then ends at possible_gap_at.
 --
 -- These times have their own table instead of new columns in outbox_registry. Adding a column to outbox_registry would
 -- break the cached plans of open database sessions, and would have to wait for a running pg_dump.
@@ -27,10 +27,10 @@ COMMENT ON COLUMN outbox_gap_starts.until IS
 -- (wal_end) and as a time (retired_at). Both values come from the server that had the slot.
 --
 -- The database may later move to another server, for example through a failover or a restore, and such a move can undo
--- transactions. A connector therefore has to know whether the transaction of its stored offset has survived. If the moved
--- database contains this row, it also contains everything that the original server had committed before the row. So if the
--- offset is from before the retirement, the offset's transaction has survived. outbox_cdc_precedes_retirement compares the
--- offset with this row.
+-- transactions. The offset that Kafka Connect has stored for a connector refers to a transaction, and the connector has to
+-- know whether that transaction has survived the move. If the moved database contains the slot's row in this table, it also
+-- contains everything that the original server had committed before the retirement. So if the offset is from before the
+-- retirement, its transaction has survived. outbox_cdc_precedes_retirement makes this comparison.
 CREATE TABLE outbox_retirements (
   slot_name  text PRIMARY KEY,
   wal_end    pg_lsn NOT NULL,

@@ -1,29 +1,30 @@
 -- Holds the state of spilling for each slot whose connector can send spilled events. The connector OutboxCdcSource creates
 -- the row through outbox_cdc_spill_reader, and "outboxctl spill" updates it. The spilled changes themselves are in
--- outbox_held. That table numbers them in its column "place", with negative values.
+-- outbox_held. Each has a negative sequence number there, in the column "place".
 --
 -- A "session" is one connection of the connector to the slot. The columns are:
 --
 -- - relay_session identifies the only session that may read the spilled changes. A spill clears this column, so that the
---   connector has to begin a new session. An existing session does not know of the newly spilled changes, and its stream
---   from the slot would either lack those changes or deliver them a second time.
--- - is_served is false if the connector that wrote the latest heartbeat does not send spilled events.
+--   connector has to begin a new session. The old session must not continue, because it does not know of the newly spilled
+--   changes. Its stream from the slot would either lack those changes or deliver them a second time.
+-- - is_served says whether the connector that wrote the latest heartbeat sends spilled events.
 -- - obstacle is the reason why the connector's configuration rules out spilling, or NULL if spilling is allowed. For
 --   example, the connector may have settings that spilled events would bypass.
 -- - checked_at is the time at which "outboxctl spill" last checked the slot.
 -- - last_place is the place of the last spilled change. It starts far below zero, so that it stays negative as it rises.
 -- - last_lsn, last_transaction and last_micros are the end LSN, the ID and the commit time (in microseconds) of the last
---   spilled transaction. A spill advances the slot past that transaction, but a crash can undo that step. The connector then
---   advances the slot itself, provided that it can prove that the slot still contains the transaction. A matching LSN is not
---   enough proof. The transaction in the slot must also have the same ID and commit time.
--- - offset_micros identifies a source offset of the connector by the commit time in that offset. When a session begins, the
---   connector normally advances the slot to the offset that Kafka Connect has stored. However, if spilled changes are still
---   waiting at that moment, the offset does not prove that they were sent. The offset is then recorded in this column, and
---   the connector must not advance the slot to it.
+--   spilled transaction. A spill advances the slot past that transaction, but a crash can undo that step. The connector
+--   then has to advance the slot again. It does so only if it finds that same transaction in the slot. A matching LSN does
+--   not prove that the transaction is the same, so the ID and the commit time must match too.
+-- - offset_micros identifies a source offset to which the connector must not advance the slot. The value is the commit time
+--   in that offset. When a session begins, the connector normally advances the slot to the offset that Kafka Connect has
+--   stored. But if spilled changes are still waiting at that moment, the stored offset does not prove that they were sent.
+--   outbox_cdc_spill_reader then records the offset in this column.
 -- - system_identifier identifies the PostgreSQL cluster on which the latest session began.
--- - inherited_place matters after the database has moved to another cluster. It is the place of the last change that was
---   spilled before the move. The connector normally compares LSNs to decide whether a change comes before or after a
---   fallback row. That does not work for the changes up to this place, because their LSNs belong to the old cluster's WAL.
+-- - inherited_place is the place of the last change that was spilled before the database moved to another cluster. It
+--   matters only after such a move. The connector normally compares LSNs to decide whether a change comes before or after a
+--   fallback row. That comparison does not work for the changes up to this place, because their LSNs belong to the old
+--   cluster's WAL.
 CREATE TABLE outbox_spills (
   slot_name text PRIMARY KEY,
   relay_session uuid,

@@ -2,12 +2,13 @@
 -- topic that a writer names for an event, instead of the topic that the aggregate type selects. Each element of "topics" is
 -- a topic name, in which .* stands for any characters. The outbox's owner or "outboxctl install" calls this function.
 --
--- Normally, a relay stores the list of accepted topics in the database when it starts, under its own name. The relay takes
--- that list from its setting explicit.topics. This function stores "topics" in the same way, under the name 'no relay'.
--- That list applies only until a relay has stored its own list, so explicit.topics should contain the same topics.
+-- Normally, the accepted topics come from a relay's setting explicit.topics. When the relay starts, it stores that list in
+-- the database under the relay's name. This function stores "topics" under the name 'no relay' instead. The write functions
+-- use the list of 'no relay' only until a relay has stored its own list. So give the relay the same topics in
+-- explicit.topics.
 --
--- The function also allows binary payloads, because an event with an explicit topic is stored with the header that marks a
--- binary payload.
+-- The function also allows binary payloads. An event with an explicit topic is stored with the same header that marks a
+-- binary payload, so the write functions would otherwise refuse the event.
 CREATE FUNCTION outbox_allow_topics(topics text[], outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,12 +1,15 @@
--- Records which kinds of event a relay can publish. The write functions refuse the other kinds, so this function
--- regenerates the write functions if the recorded kinds have changed. outbox_cdc_register and outbox_polling_register call
--- this function when a relay registers. relay_name is the slot name of a CDC relay, or 'polling relay' for every polling
--- relay.
+-- Records which kinds of event a relay can publish, so that the write functions can refuse the other kinds. The accepted
+-- kinds are part of the generated code of the write functions. So if the recorded kinds have changed, this function also
+-- regenerates the write functions.
 --
--- 1. carries_bytes says whether the relay can publish binary payloads and tombstones, which are records with a null value.
---    The function stores that value in outbox_registry. If carries_bytes is NULL, the stored value stays unchanged.
--- 2. The function records the relay's explicit topics. These are the topics that a writer may name for an event, instead of
---    the topic that the aggregate type selects. The relay passes them as a comma-separated list in the PostgreSQL setting
+-- outbox_cdc_register and outbox_polling_register call this function when a relay registers. relay_name is the slot name of
+-- a CDC relay, or 'polling relay' for every polling relay. The function records two facts:
+--
+-- 1. Whether the relay can publish binary payloads and tombstones. A tombstone is a record with a null value. The relay
+--    passes the answer in carries_bytes, and the function stores it in outbox_registry. If carries_bytes is NULL, the
+--    stored answer stays unchanged.
+-- 2. The relay's explicit topics. These are the topics that a writer may name for an event, instead of the topic that the
+--    aggregate type selects. The relay passes them as a comma-separated list in the PostgreSQL setting
 --    outbox.explicit_topics. If that setting is missing, the recorded list is empty.
 CREATE FUNCTION outbox_note_payloads(outbox regclass, relay_name text, carries_bytes boolean) RETURNS void
 LANGUAGE plpgsql

@@ -1,10 +1,10 @@
--- Lists the check constraints of an outbox, with the original conditions of those that have been merged.
--- outbox_merge_constraints and the functions that generate the write functions call this function.
+-- Lists the check constraints of an outbox as they would read if they had not been merged. outbox_merge_constraints calls
+-- this function, and so does the code that generates the write functions.
 --
 -- An outbox starts with eight standard constraints. To make writes cheaper, outbox_merge_constraints merges them into the
 -- constraint merged_event_rules, and leaves a placeholder, CHECK (true), under each of the eight names. This function omits
--- merged_event_rules, and returns the original condition for each placeholder. is_standard is true for each of the eight
--- constraints that the user has not changed.
+-- merged_event_rules, and returns the original condition for each placeholder. is_standard is true if the constraint is one
+-- of the eight, and the user has not changed it.
 --
 -- The returned conditions become part of the generated write functions. PostgreSQL prints a date, time or interval in a
 -- condition according to the session's settings. This function uses fixed values for those settings, so that sessions in

@@ -7,21 +7,22 @@
 -- The block under IF false never runs. It only keeps the names of the slots and publications in the write function's
 -- source, where outboxctl finds them if the registry has been truncated.
 --
--- The check is a large part of a small transaction, so a database session caches a successful check in a PostgreSQL
--- setting. See docs/development/rationale.md#why-is-the-check-of-the-slot-remembered-for-a-second.
+-- The check takes a large part of the time of a small transaction, so a database session caches a successful check in a
+-- PostgreSQL setting. See docs/development/rationale.md#why-is-the-check-of-the-slot-remembered-for-a-second.
 --
 -- - The session stores the "moment" of the check, which consists of the current second and the leading bytes of the current
 --   LSN. Later writes skip the check for as long as they compute the same moment.
--- - lsn_bytes is the number of leading bytes, and is chosen so that they change at least once per WAL segment. The cached
---   check therefore expires when the second or the segment ends. The segment matters because PostgreSQL's limits on WAL
---   invalidate a slot by whole segments.
--- - Amazon Aurora has no current LSN unless logical replication is on. The statements therefore first read the statistics
---   of the slots (slots_are_read). They read the LSN only if every slot has decoded a transaction, which proves that
---   logical replication is on.
--- - On PostgreSQL 14, reading the statistics of a slot means reading a file. Write functions that are generated on that
---   version therefore cache nothing.
--- - A pooled connection rarely writes twice in a second, so it has to repeat the check at nearly every write. To keep the
---   check cheap, one query evaluates all of its conditions.
+-- - PostgreSQL's limits on WAL invalidate a slot by whole segments, so a cached check must not outlast the current WAL
+--   segment. lsn_bytes, the number of leading bytes, is chosen so that those bytes change at least once per segment. The
+--   cached check therefore expires when the second or the segment ends.
+-- - On Amazon Aurora, the current LSN can be read only if logical replication is on. The statements therefore first read
+--   the statistics of the slots (slots_are_read). They read the LSN only if every slot has decoded a transaction, which
+--   proves that logical replication is on.
+-- - On PostgreSQL 14, reading those statistics means reading a file, and every write would have to do so. Write functions
+--   that are generated on that version therefore cache nothing.
+--
+-- A pooled connection rarely writes twice in a second, so despite the cache it repeats the check at nearly every write. To
+-- keep the check cheap, one query evaluates all of the check's conditions.
 CREATE FUNCTION outbox_template_slot_check(outbox regclass, parts jsonb) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -95,14 +96,17 @@ COMMENT ON FUNCTION outbox_template_slot_check(regclass, jsonb) IS 'Private: par
 -- Returns a JSON object with the two fragments of code with which a write function decides whether to store safety copies.
 -- outbox_template_slot_check calls this function, and inserts the fragments into its check of the slots.
 --
--- - copying_is_due is a column of the query that checks the slots. It is a cheap first test of whether the times in the
---   table outbox_copying call for copies.
--- - decide_copying has the statements that follow a successful check. They store the decision, 'true' or 'false', in the
---   PostgreSQL setting whose name is in copy_setting.
+-- Writers store copies when Kafka has acknowledged nothing for the outbox's delay, copy_after. The decision has two steps,
+-- because the full test, outbox_needs_copies, is expensive:
 --
--- Only outbox_needs_copies can decide that copies are needed. That function is expensive, so the statements call it only if
--- copying is due. If the outbox's copy_after is 0, every event is to be copied, and copying is due at practically every
--- check. In that case, the database session keeps the answer "copy" (true) for a minute before it calls outbox_needs_copies
+-- 1. copying_is_due is a cheap first test, which becomes a column of the query that checks the slots. Copying is "due" if
+--    the times in the table outbox_copying indicate that the delay has passed.
+-- 2. decide_copying has the statements that follow a successful check of the slots. If copying is not due, they decide
+--    against copies. If it is due, they let outbox_needs_copies decide. They store the decision, 'true' or 'false', in the
+--    PostgreSQL setting whose name is in copy_setting.
+--
+-- If copy_after is 0, every event is to be copied, so copying is due at practically every check. To avoid the expensive
+-- test each time, the database session then keeps the answer "copy" (true) for a minute before it calls outbox_needs_copies
 -- again.
 CREATE FUNCTION outbox_template_copy_decision(outbox regclass, parts jsonb) RETURNS jsonb
 LANGUAGE plpgsql STABLE

@@ -21,8 +21,7 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.internal.wal.MessageRow;
 
 /**
- * Turns an event that the SQL function {@code outbox_emit} wrote as a logical decoding message into
- * the change record that Debezium would produce for an insert of the same event. Put this SMT first
+ * Converts a logical decoding message that holds an event into a Debezium change record. The SQL function {@code outbox_emit} writes such messages. The result is the record that Debezium would produce if the same event had been inserted into the outbox table. Put this SMT first
  * in the connector's chain of transforms.
  *
  * <p>Any other record is returned as the same object. That includes a message whose prefix begins
@@ -109,8 +108,7 @@ public final class OutboxMessage<R extends ConnectRecord<R>>
   }
 
   /**
-   * Returns the insert's change record for a message that holds an event, and any other record
-   * unchanged.
+   * Converts a message that holds an event into the change record of an insert. Returns any other record unchanged.
    *
    * @throws DataException if the connector is configured to deliver a message's content as text
    *     instead of bytes. A malformed message never causes an exception.

@@ -30,13 +30,10 @@ import org.slf4j.LoggerFactory;
  * on to the new task in a {@link History}. The comments below use these terms:
  *
  * <ul>
- *   <li>A <i>suspect</i> is an event at which an earlier task has failed. The new task sends no
- *       later event until the suspect's outcome is known, so that it can park the suspect after a
- *       new failure without breaking the order.
+ *   <li>A <i>suspect</i> is an event at which an earlier task has failed. The new task may let events of other aggregates go first. Once it has sent the suspect, it sends nothing else until the suspect's outcome is known. If the suspect fails again, the task can therefore park it before a later event of the same aggregate has reached Kafka.
  *   <li>A topic is <i>held</i> while all its events have to wait, for example because the topic
  *       does not exist.
- *   <li>To <i>probe</i> an event is to try it on a copy of the SMTs and converters; see {@link
- *       ChainProbe}.
+ *   <li>To <i>probe</i> an event is to pass it through separate instances of the SMTs and converters as a trial, without sending it; see {@link ChainProbe}.
  * </ul>
  */
 public final class Delivery {
@@ -74,11 +71,9 @@ public final class Delivery {
   private final Sending sending;
 
   /**
-   * Creates the delivery, and starts watching for stalls, which are records that Kafka does not
-   * acknowledge for a long time.
+   * Creates the delivery, and starts watching for records that Kafka does not acknowledge for a long time.
    *
-   * @throws ConnectException if the previous task was blocked by a missing topic, and this task
-   *     cannot hold that topic's events in order to continue with the other topics
+   * @throws ConnectException if the previous task was blocked by a missing topic, and this task is unable to hold that topic. The missing topic would block this task too
    */
   Delivery(
       ConnectorModel connector,
@@ -121,9 +116,7 @@ public final class Delivery {
   }
 
   /**
-   * Whether the task can predict each record's final topic before the SMTs have run. A CDC task
-   * with {@code on.violation=park} always relies on its prediction, because such a task fails if an
-   * SMT chooses another topic.
+   * Whether the task can predict each record's final topic before the SMTs have run. For a CDC task with {@code on.violation=park}, the result is always true, whichever SMTs the connector has. Such a task does not tolerate a wrong prediction: it fails if an SMT chooses another topic.
    */
   private boolean knowsTopics() {
     return source.resends()
@@ -180,8 +173,7 @@ public final class Delivery {
   }
 
   /**
-   * Returns the {@link Feedback} through which the task reports to operators the publish errors
-   * that only the task can see.
+   * Returns the {@link Feedback} through which the task tells operators about errors in publishing. Only the task can see those errors.
    */
   public Feedback reports() {
     return outside.feedback();
@@ -218,10 +210,9 @@ public final class Delivery {
   }
 
   /**
-   * Treats this event as probed. Call this method for an event that the SMTs may have seen in an
-   * earlier task. An SMT that drops duplicates could take such an event for a duplicate. So if an
-   * SMT drops a probed event, the task does not assume that the event was meant to be filtered out;
-   * see {@link ProbedEvents}.
+   * Treats this event as if it had been probed. Call this method for an event that the SMTs may have seen in an earlier task.
+ *
+ * <p>An event that an SMT drops is normally meant to be filtered out. But an SMT that removes duplicates may drop an undelivered event only because it has seen that event before, in a probe or in an earlier task. So if an SMT drops a probed event, the CDC task parks the event; see {@link ProbedEvents}.
    */
   public void noteProbed(SourceRecord record) {
     probed.add(record);
@@ -240,8 +231,7 @@ public final class Delivery {
    * before it sends to the topic. The task always asks about a topic that has stopped an earlier
    * task.
    *
-   * <p>If the connector has SMTs, the task asks about no other topic. An SMT may change a record's
-   * topic, so the task does not know whether records really go to any other topic that it expects.
+   * <p>If the connector has SMTs, the task asks only about the topics that have stopped an earlier task. An SMT may change a record's topic, so any other topic that a record names before the SMTs may never be written to.
    *
    * <p>If the connector has no SMTs, the task asks about all topics in two cases:
    *
@@ -269,9 +259,7 @@ public final class Delivery {
    * reported as an error.
    */
   public boolean admitsTestEvent(SourceRecord record) throws InterruptedException {
-    // The task checks the topic through the producer's OutboxInterceptor. If the connector's
-    // settings do not list that interceptor, outboxctl has checked the broker instead, so the event
-    // is admitted without a check.
+    // The task can check the topic only through the producer's OutboxInterceptor. If the connector's settings do not list that interceptor, outboxctl has made its own check with the broker, so the task admits the event unchecked.
     if (worker.link == null
         ? !connector.hasOutboxInterceptor()
         : worker.link.topics().canWrite(inspector.topic(record))) {
@@ -290,8 +278,7 @@ public final class Delivery {
   /** The records that Connect is to send next, which may be none. */
   @SuppressWarnings("try") // The resource is never referenced, because it only has to be closed.
   public List<SourceRecord> poll() throws InterruptedException {
-    // If Connect has interrupted the last batch, the trace context of its last event is still
-    // current on this thread. End that context.
+    // Connect can interrupt its work on a batch after a retriable error. The trace context of the event that Connect handled last is then still current on this thread, so end that context.
     WriterTrace.leave();
     try (Scope untraced = JavaAgent.untraced()) {
       return nextRecords();
@@ -305,10 +292,7 @@ public final class Delivery {
     // transaction that contains a record, which may never come. So this method calls commitRecord
     // itself, for the records that are still in flight although their transaction has ended.
     List<SourceRecord> dropped = gate.beginPoll();
-    // The list can be wrong if Connect has interrupted the last batch after a retriable error. If
-    // the task is paused at that point, Connect commits the transaction before it has sent the rest
-    // of the batch. The remaining records then look as if an SMT had dropped them, so report
-    // nothing after an interrupted batch.
+    // The list "dropped" can be wrong. Suppose that Connect interrupts a batch after a retriable error, and that the task is then paused. Connect commits the transaction before it has sent the rest of the batch. The unsent records are then in the list, although no SMT has dropped them. So do not call commitRecord after an interrupted batch.
     if (!worker.hasSplitBatch()) {
       dropped.forEach(record -> commitRecord(record, null));
     }

@@ -20,12 +20,10 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 /**
  * Measures for how long the oldest unacknowledged record has been waiting in the Kafka producer. A
  * long wait is called a <i>stall</i>. To find the cause of a stall, this class asks Kafka about the
- * state of the topics. It reports the stall to operators as a publish error, but the caller decides
- * what to do about the stall.
+ * state of the topics. It also reports the stall as a <i>publish error</i>, which is an error message for operators. It does not try to end the stall, because the caller decides what to do.
  *
  * <p>Two kinds of wait do not count as a stall: the pause that a Kafka quota imposes, and the time
- * that a record spends in the SMTs and converters. A long wait of the second kind is still reported
- * as a publish error.
+ * that a record spends in the SMTs and converters. A long wait in the SMTs and converters is still reported as a publish error.
  *
  * <p>Only one thread at a time may use an instance, except that any thread may call {@link
  * #isSlow()}.
@@ -169,9 +167,7 @@ final class StallMeter {
   }
 
   /**
-   * Asks Kafka to describe the topics, but only after a test request in the background (the field
-   * {@code probe}) has shown that the brokers answer. Describing them would block for a long time
-   * while the brokers are unreachable.
+   * Asks Kafka to describe the topics, if the brokers are reachable. The request would block for a long time if they were not. So this method sends a test request in the background, and keeps its future in the field {@code probe}. A later call asks about the topics only if that test request has succeeded.
    */
   private void askKafka(Set<String> inFlight, @Nullable String blockedIn) {
     CompletableFuture<?> last = probe;
@@ -230,7 +226,7 @@ final class StallMeter {
   }
 
   /**
-   * Returns the missing topic for which the task's thread is blocked, or null. The producer blocks
+   * Returns the missing topic that blocks the task's thread, or null if there is none. The producer blocks
    * the sending thread while it has no metadata for a record's topic. An offline partition does not
    * block the thread, because the producer does have the metadata of that partition's topic.
    */

@@ -25,10 +25,9 @@ final class Advice {
   private final RootCommand root;
 
   /**
-   * The database on which the running command works; null until the command first uses it. If the
-   * command has found the outbox in a schema outside the search path, this object supplies the name
-   * of that schema. The name is added to every suggested command as {@code --schema}, although only
-   * {@code install} needs it. The other commands can find the schema by themselves.
+   * The database on which the running command works; null until the command first uses it.
+   *
+   * <p>If the running command has found the outbox in a schema outside the search path, {@code database} knows the name of that schema. Every suggested command then gets the name as {@code --schema}. Only {@code install} needs the option, because the other commands can find the schema by themselves.
    */
   @Nullable PostgresDatabase database;
 

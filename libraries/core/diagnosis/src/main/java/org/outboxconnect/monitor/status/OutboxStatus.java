@@ -13,12 +13,11 @@ import org.outboxconnect.monitor.watch.OutboxMode;
 /**
  * The state of one outbox.
  *
- * @param sample what the poll found
+ * @param sample the data that the monitor has read about the outbox in one poll
  * @param oldestUnpublished an upper bound on the age of the outbox's undelivered events; null if
  *     unknown. If the relay does not report how far it has published, the value is only an
  *     estimate.
- * @param lateness the summary of the outbox's health, which is the most severe diagnosis if
- *     something is wrong
+ * @param lateness the summary of the outbox's health. If something is wrong, the summary repeats the most severe diagnosis
  * @param diagnoses everything that is wrong, most severe first
  */
 public record OutboxStatus(

@@ -102,8 +102,7 @@ public final class InMemoryOutbox implements Outbox {
   }
 
   /**
-   * Returns the events of a Java class, deserialized as instances of that class. They are selected
-   * as in {@link OutboxTester#committed(Class)}.
+   * Returns the events that the given class represents, deserialized as instances of that class. The events are selected as in {@link OutboxTester#committed(Class)}.
    */
   public <T> List<T> committed(Class<T> type) {
     return TypedEvents.read(committed(), type, codec);

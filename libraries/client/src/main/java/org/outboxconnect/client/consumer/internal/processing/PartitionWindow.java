@@ -27,19 +27,15 @@ import org.outboxconnect.client.consumer.internal.Range;
  * the stored offset is beyond the record's offset. A finished record stays in this window until the
  * table has passed it. The <em>lowest</em> of several records is the one with the lowest offset.
  *
- * <p>To <em>run</em> a record means to process it in a transaction. A record runs in one of two
- * ways:
+ * <p>To <em>run</em> a record means to process it in a transaction. A record that keeps failing gets a limited number of <em>attempts</em>, and then becomes a dead letter. A record runs in one of two ways:
  *
  * <ul>
  *   <li><em>Ahead</em>, as soon as the earlier records of its key have finished. Earlier records of
- *       other keys may still be unfinished. If the record fails, the failure does not count as one
- *       of the record's limited attempts.
- *   <li>In its <em>turn</em>, once the table has passed all earlier records of the partition. Only
- *       a turn counts attempts, and only a turn can dead-letter the record.
+ *       other keys may still be unfinished. If the record fails, the failure does not count as an attempt.
+ *   <li>In its <em>turn</em>, once the table has passed all earlier records of the partition. Attempts are counted only in a turn, and only in a turn can the record become a dead letter.
  * </ul>
  *
- * <p>A record normally runs ahead. It needs a turn if, for example, it has failed while running
- * ahead, or its key has a dead letter.
+ * <p>A record normally runs ahead. It needs a turn if, for example, it has failed while running ahead, or an earlier record of its key is a dead letter.
  *
  * @param <R> the type of the records, whose content this class never inspects
  */
@@ -203,12 +199,9 @@ final class PartitionWindow<R> {
   }
 
   /**
-   * Returns an offset for the consumer that gets this partition next. For the records below this
-   * offset, that consumer has to count each attempt before it calls the handler, so that a crash
-   * counts as an attempt too.
+   * Returns the offset below which attempts have to be counted in advance. The consumer that gets this partition next counts each attempt of those records before it calls the handler, so that an attempt counts even if it crashes the process.
    *
-   * <p>The offset covers the unfinished interrupted records. It also covers the lowest unfinished
-   * record, if that record has already used an attempt. Returns 0 if neither case applies.
+   * <p>The offset lies beyond all unfinished interrupted records. It also lies beyond the lowest unfinished record, if that record has already used an attempt. The result is 0 if there is no record of either kind.
    */
   long countedTo() {
     Entry<R> lowest = rest.peekFirst();
@@ -315,8 +308,7 @@ final class PartitionWindow<R> {
   }
 
   /**
-   * Notes that a turn has applied or dead-lettered the lowest record, and has advanced {@code
-   * inbox_progress}.
+   * Notes that the lowest unfinished record has been applied or dead-lettered in its turn, and that {@code inbox_progress} has passed the record.
    *
    * @param holdsKey whether the record is a dead letter that blocks the later records of its key
    */
@@ -357,7 +349,7 @@ final class PartitionWindow<R> {
     retries.add(entry);
   }
 
-  /** Makes the lowest record wait for its next turn. */
+  /** Makes the lowest unfinished record wait for its next turn. */
   void postpone(Entry<R> entry, long dueAt, boolean hasAttempts) {
     block(entry);
     entry.dueAt = dueAt;

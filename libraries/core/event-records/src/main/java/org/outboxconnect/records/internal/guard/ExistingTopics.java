@@ -21,7 +21,7 @@ public final class ExistingTopics {
     /** The names of the topics. */
     Set<String> names();
 
-    /** Whether Kafka has confirmed that a topic exists, and does not have this partition. */
+    /** Whether Kafka has confirmed both that the topic exists and that it lacks this partition. */
     boolean lacksPartition(String topic, int partition);
 
     /**
@@ -29,8 +29,7 @@ public final class ExistingTopics {
      * refuse the record, the result describes the reason. The result is null if Kafka may accept
      * the record.
      *
-     * @param value the record's value, encoded as the column {@code payload} stores it in the given
-     *     format
+     * @param value the record's value, as the text that the outbox's column {@code payload} holds for a value of the given format
      */
     default @Nullable Violation refusal(
         String topic, PayloadFormat format, String value, Envelope.@Nullable Original original) {
