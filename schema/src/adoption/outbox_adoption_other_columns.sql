@@ -1,6 +1,6 @@
--- Returns the columns of an adopted table that do not supply a field of the event. For example, the ID column and the
--- payload column are left out. The checks of outbox_adopt examine the returned columns. They look for a column, such as a
--- status or a sequence number, that may decide whether, when or in which order the table's rows have to be sent.
+-- Returns the columns of an adopted table, except those that supply a field of the event, such as the ID or the payload.
+-- outbox_adopt searches the result for columns that may decide whether, when or in which order the table's rows have to be
+-- sent. Examples are a status and a sequence number.
 --
 -- Each result row describes one column:
 -- - number: the column's number in the table (attnum).

@@ -2,23 +2,23 @@
 -- application's existing table, which means that a trigger forwards the table's inserts to an outbox. The "previous relay"
 -- is the program that published the table before the adoption.
 --
--- 1. "start" locks the table against writers, and creates the trigger. At first, the trigger writes new events to
---    outbox_adoption_queue.
--- 2. "queue" adds the events that the previous relay has not published to the front of that queue.
+-- 1. "start" locks the table against writers, and creates the trigger. At first, the trigger writes new events to a queue,
+--    the table outbox_adoption_queue.
+-- 2. "queue" finds the events that the previous relay has not published, and adds them to the front of the queue.
 -- 3. "drain" moves events from the queue to the outbox. This step is repeated until the queue is nearly empty.
--- 4. "finish" locks the table against writers again, empties the queue, and changes the trigger to write directly to the
---    outbox.
+-- 4. "finish" locks the table against writers again, moves the remaining events to the outbox, and changes the trigger to
+--    write directly to the outbox.
 --
 -- If a step does not get a lock, the function returns the same step, and outbox_adopt retries it. After the deadline, every
 -- step except "drain" raises an error instead. max_pause limits how long writers wait behind one attempt to lock the table.
 --
--- The step "start" commits synchronously, which also flushes all earlier commits to disk. This is needed because "queue"
--- may read the previous relay's replication slot, and a slot shows only flushed commits.
+-- The step "queue" may read the previous relay's replication slot, and a slot shows only the commits that have been flushed
+-- to disk. The step "start" therefore commits synchronously, which also flushes all earlier commits.
 --
 -- The adopted table may have a column that records whether a row is published. The steps "drain" and "finish" can "mark"
 -- each forwarded row by setting that column. Marking waits for row locks, and so can deadlock with a writer. PostgreSQL
--- might resolve the deadlock by aborting the writer's transaction. These steps therefore use a short lock_timeout, so that
--- they give up first.
+-- might choose the writer as the victim of the deadlock, and abort the writer's transaction. These two steps therefore use
+-- a short lock_timeout, so that they give up before PostgreSQL chooses a victim.
 CREATE FUNCTION outbox_adoption_step(INOUT adoption outbox_adoptions, INOUT step text, max_pause interval, deadline timestamptz)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -85,13 +85,13 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_step(outbox_adoptions, text, interval, timestamp with time zone) IS
   'Private: one transaction of outbox_adopt. It returns the same step if it did not get its lock.';
 
--- Creates the write functions <table>_write, <table>_append and <table>_emit in the schema of the adopted table. These
--- aliases call the write functions of the outbox. This function also grants the privileges that the aliases and
--- housekeeping need. OutboxWriter and housekeeping can then be given the adopted table's name instead of the outbox's name.
--- The step "finish" calls this function.
+-- Creates the functions <table>_write, <table>_append and <table>_emit in the schema of the adopted table. These functions
+-- are aliases, which call the corresponding write functions of the outbox. outbox_create_aliases also grants the privileges
+-- that the aliases and housekeeping need. OutboxWriter and housekeeping can then be given the adopted table's name instead
+-- of the outbox's name. outbox_adoption_step calls this function in its step "finish".
 --
--- If the table's ID column has a sequence, an event that is written through an alias takes its ID from that sequence, for
--- as long as the sequence exists.
+-- The adopted table's ID column may have a sequence. As long as that sequence exists, an event that is written through an
+-- alias takes its ID from the sequence.
 CREATE FUNCTION outbox_create_aliases(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -153,7 +153,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_create_aliases(outbox_adoptions) IS 'Private: part of outbox_adopt.';
 
--- Reports a finished adoption in a notice. The step "finish" calls this function. It also warns in two cases:
+-- Reports a finished adoption in a notice. outbox_adoption_step calls this function in its step "finish". The function also
+-- raises a warning in each of these cases:
 -- - The outbox has not taken over the previous relay's slot, so that slot retains WAL until it is dropped.
 -- - The previous relay's publication has other tables that look like outboxes and are not adopted.
 CREATE FUNCTION outbox_report_adoption(adoption outbox_adoptions) RETURNS void

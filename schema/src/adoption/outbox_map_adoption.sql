@@ -7,9 +7,10 @@
 -- "constants" is a JSON object with those fixed values. The remaining arguments are those of outbox_adopt. If an argument
 -- is NULL, the stored setting stays in effect.
 --
--- The setting order_by names the columns by which the table's existing rows are sorted before they are sent. The table may
--- have lost one of those columns since the setting was stored. If the caller has not given a new order_by, the function
--- then clears the setting instead of failing. outbox_adopt can then ask the operator how to order the rows, as it does for
+-- The setting order_by names the columns by which the table's existing rows are sorted before they are sent. Suppose that
+-- the stored order_by names a column that the table no longer has, and that the caller gives no new order_by. The function
+-- then clears the setting instead of failing. That lets outbox_adopt ask the operator again how to order the rows, as it
+-- does for
 -- a table that is adopted for the first time.
 CREATE FUNCTION outbox_map_adoption(
   source regclass, outbox regclass, constants jsonb, columns jsonb, header_columns text[], waiting text, order_by text)
@@ -92,9 +93,10 @@ COMMENT ON FUNCTION outbox_map_adoption(regclass, regclass, jsonb, jsonb, text[]
 -- Returns, for outbox_map_adoption, a JSON object that maps each field of an event to a column of the table. It raises an
 -- error if a required column is missing, or if a column has an unsuitable type.
 --
--- "given" holds the columns that the caller has named or that are already stored. A JSON null in "given" means that the
--- field has no column. A field in "constants" has a fixed value, and needs no column. For any other field, the function
--- looks for a column with one of the usual names, ignoring case and underscores.
+-- "given" is a JSON object that maps some fields to their columns. Its entries come from the caller of outbox_adopt, or
+-- from the stored settings. A JSON null in "given" means that the field has no column. A field in "constants" has a fixed
+-- value, and needs no column. For any other field, the function looks for a column with one of the field's usual names,
+-- ignoring case and underscores.
 CREATE FUNCTION outbox_map_columns(source_table regclass, given jsonb, constants jsonb) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -215,8 +217,9 @@ COMMENT ON FUNCTION outbox_adoption_order(regclass, text) IS 'Private: checks an
 -- adoption with the normalized condition in adoption.waiting, and with the columns that the condition reads in
 -- adoption.waiting_columns. outbox_map_adoption calls this function.
 --
--- The trigger that forwards the table's inserts to the outbox needs a condition that is immutable and reads only one row.
--- PostgreSQL requires the same of the predicate of a partial index, so the function lets PostgreSQL do the check:
+-- The trigger that forwards the table's inserts to the outbox evaluates the condition, so the condition must be immutable
+-- and read only one row. PostgreSQL requires the same of the predicate of a partial index. The function therefore lets
+-- PostgreSQL check the condition:
 --
 -- 1. It creates an empty copy of the table, and a partial index on the copy with the condition as its predicate.
 -- 2. It reads the predicate back as the normalized condition. PostgreSQL prints the predicate in a form that does not

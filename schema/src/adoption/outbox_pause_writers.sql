@@ -3,14 +3,14 @@
 --
 -- 1. The function takes a SHARE UPDATE EXCLUSIVE lock. That lock blocks no writer, and makes PostgreSQL cancel an
 --    autovacuum of the table.
--- 2. It requests a second lock, in the mode that the argument "mode" gives. Writers have to wait behind this pending
+-- 2. The function requests a second lock, whose lock mode is the argument "mode". Writers have to wait behind this pending
 --    request, so the function gives up after max_pause.
--- 3. If it does not get one of the locks, it sleeps for twice max_pause, so that the writers that had to wait can catch up.
---    It then returns false.
+-- 3. If either lock request fails, the function sleeps for twice max_pause, so that the writers that had to wait can catch
+--    up. It then returns false.
 --
--- If the attempt fails after the deadline has passed, the function raises an error instead of taking step 3. The error
--- names the processes with conflicting locks. For the mode ACCESS EXCLUSIVE, the error says that an adoption cannot be
--- ended, because only outbox_end_adoption uses that mode.
+-- If a lock request fails after the deadline has passed, the function raises an error instead of taking step 3. The error
+-- names the processes that hold conflicting locks. Only outbox_end_adoption passes the mode ACCESS EXCLUSIVE, so the error
+-- for that mode says that the adoption cannot be ended.
 CREATE FUNCTION outbox_pause_writers(source_table regclass, max_pause interval, deadline timestamptz, mode text DEFAULT 'SHARE ROW EXCLUSIVE')
 RETURNS boolean
 LANGUAGE plpgsql

@@ -1,13 +1,14 @@
--- Returns the comma-separated columns that order the waiting rows of an adopted table (see outbox_adopt), or NULL if there
--- are no such columns. The waiting rows are the existing rows that still have to be sent. outbox_template_backlog_order
--- builds its ORDER BY list from the result, and outbox_adopt shows the result in its messages.
+-- Returns a comma-separated list of the columns by which the waiting rows of an adopted table are sorted, or NULL if no
+-- column is suitable. The waiting rows are the existing rows that still have to be sent (see outbox_adopt).
+-- outbox_template_backlog_order builds its ORDER BY list from the result, and outbox_adopt shows the result in its
+-- messages.
 --
 -- The list has up to three parts:
 -- 1. The columns that the user has given in the argument order_by of outbox_adopt.
--- 2. The column with the creation time. It is omitted if the ID is a serial or identity column, which orders the rows by
---    itself.
--- 3. The ID column, if it is a number that comes from a sequence. If the application assigns the number instead, it may be
---    random, so it is used only if the table has no column with the creation time.
+-- 2. The column with the creation time. This part is omitted if the ID is a serial or identity column, because the ID alone
+--    then orders the rows.
+-- 3. The ID column, provided that the ID is a number. An ID that comes from a sequence is always included. An ID that the
+--    application assigns may be random, so it is included only if the table has no column with the creation time.
 CREATE FUNCTION outbox_template_order(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,10 +1,10 @@
--- Returns the LSN at which a search for a shard's flags can start. A flag is a row of outbox_fallback that marks an outbox
--- row as a fallback row. Each flag has an LSN, and the flags are searched in the order of their LSNs. outbox_next_flags,
--- outbox_count_fallback and outbox_prune_polled_flags call this function.
+-- Returns the LSN at which a search for a shard's fallback rows can start. Each fallback row has an entry in the table
+-- outbox_fallback. That entry is called a flag, and holds an LSN. The search reads the flags in the order of their LSNs.
+-- outbox_next_flags, outbox_count_fallback and outbox_prune_polled_flags call this function.
 --
--- The result is normally the shard's bookmark. The bookmark is a stored LSN below which the shard has no flags, and
--- outbox_advance_flag_bookmark maintains it. The result is 0/0 if outbox_bookmark returns no bookmark, for example because
--- the bookmark has expired or flags may have been added below it.
+-- outbox_advance_flag_bookmark stores an LSN below which the shard had no flags when that LSN was stored. This LSN is
+-- called the shard's bookmark, and it is normally the result. The bookmark cannot be used if, for example, it has expired,
+-- or flags may since have been added below it. The result is then 0/0, so the search starts at the beginning.
 --
 -- Call this function in the statement that reads the flags, so that the bookmark and the flags are read with the same
 -- snapshot.

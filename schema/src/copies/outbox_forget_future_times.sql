@@ -1,11 +1,12 @@
--- Discards a slot's stored times if any of them lies in the future because the server's clock was set back. If those times
--- were kept, they would look like progress of the relay once the clock reached them. The times are in the slot's heartbeats
--- and in the slot's row of outbox_copying. That row decides when writers store safety copies. The callers are outbox_beat,
--- which writes the connector's heartbeats, and outbox_set_copy_after.
+-- Discards the timestamps that are stored for a slot, if any of them lies in the future. That happens when the server's
+-- clock is set back. If those timestamps were kept, they would look like new progress of the relay once the clock reached
+-- them. The callers are outbox_beat, which writes the connector's heartbeats, and outbox_set_copy_after.
 --
--- With each heartbeat, the connector reports the time up to which Kafka has acknowledged every record. outbox_beat stores
--- that time in outbox_copying.acknowledged_at. When this function discards the times, it sets that column to -infinity.
--- That has two effects:
+-- The timestamps are in the slot's heartbeats, and in the slot's row of outbox_copying. That row decides when writers store
+-- safety copies. With each heartbeat, the connector reports the time up to which Kafka has acknowledged every record.
+-- outbox_beat stores the reported time in the row's column acknowledged_at.
+--
+-- When this function discards the timestamps, it sets acknowledged_at to -infinity. That value has two effects:
 -- - Writers store a safety copy of every event, as they do whenever acknowledged_at is too old.
 -- - outbox_beat ignores the times that the connector reports, because those times can still date from before the clock was
 --   set back. outbox_beat accepts the reported times again once the slot has confirmed a new heartbeat.

@@ -1,13 +1,16 @@
 -- Marks a slot as being in repair, so that writers and OutboxCdcSource do not use it until outbox_end_repair is called. The
 -- script recovery/repair_slot.sql calls this function before it changes or drops the slot.
 --
--- The repair may later record a possible gap for the slot. Such a gap normally omits the time during which writers stored
--- safety copies, because those events can be restored. But if a program other than the connector has advanced the slot,
--- writers may have stopped storing copies. For example, they stop when Debezium's PostgresConnector takes over the slot.
+-- The function also prepares for the possible gap that the repair may later record. A gap covers the period whose events
+-- may be lost. It normally excludes the time during which writers were meant to store safety copies, because the events of
+-- that time can be restored from their copies.
 --
--- The advance cannot be detected once the slot is dropped, so this function checks for it first. If the slot has been
--- advanced, the function sets outbox_copying.healthy_age to NULL, which means that writers store no copies. No part of a
--- later gap then counts as covered by copies.
+-- That exclusion is unsafe if a program other than the connector has advanced the slot, because writers may then have
+-- stopped storing copies. For example, they stop when Debezium's PostgresConnector takes over the slot.
+--
+-- Once the slot is dropped, nothing shows that another program had advanced it, so this function checks beforehand. If
+-- another program has advanced the slot, the function sets outbox_copying.healthy_age to NULL. That value means that
+-- writers store no copies, so no time is excluded from a gap that is recorded later.
 CREATE FUNCTION outbox_begin_repair(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

@@ -1,26 +1,28 @@
 -- Records that slots are retired. To retire a slot is to drop it on purpose, so that the outbox's events are kept in the
--- outbox table instead. The script recovery/retire_slot.sql first makes the writers keep their rows. It then copies the
--- slots' undelivered events into the outbox tables, as fallback rows. Finally, it calls this function in the transaction
--- that drops the slots.
+-- outbox table instead. The script recovery/retire_slot.sql first makes the writers leave new events in the outbox tables.
+-- It then copies the slots' undelivered events into those tables, as fallback rows. Finally, it calls this function in the
+-- transaction that drops the slots.
 --
 -- The function takes these steps:
 --
--- 1. It fails if another session has cancelled the retirement in the meantime, so that writers rely on one of the slots
---    again to deliver their events.
+-- 1. It fails if another session has cancelled the retirement in the meantime. After a cancellation, writers rely on one of
+--    the slots again to deliver their events.
 -- 2. It sets published_at on the RETAINED rows that the slots have delivered, as explained below.
--- 3. It turns the safety copies of lost events into fallback rows, and deletes the other copies. A lost event is one that
---    the slots can no longer deliver and are not known to have delivered.
+-- 3. It turns the safety copies of lost events into fallback rows, and deletes the other copies. An event is lost if the
+--    slots can no longer deliver it, and are not known to have delivered it.
 -- 4. It deletes the stored state of the slots.
 -- 5. It records the LSN and the time of the retirement in outbox_retirements.
 --
--- Step 2 selects the rows by their column "position", using two bounds:
+-- Step 2 considers only the rows whose inserts the slots have seen. It selects those rows by two bounds on the column
+-- "position":
 --
--- - The position must be above the outbox's baseline. Every row above the baseline was written after the slots were
---   created, so its insert has reached a slot.
+-- - The position must be above the outbox's baseline. The baseline is a stored position above which every row was written
+--   after the slots were created.
 -- - The position must be at most outbox_registry.retired_after, which is the last position before the retirement began.
 --
--- A row in that range has been delivered, unless it is listed in outbox_fallback or outbox_held. A row whose event was
--- still waiting in a slot is not marked by mistake, because the script has already listed that row in outbox_fallback.
+-- Some rows in that range have not been delivered. Their events are either in outbox_held, or were still waiting in a slot,
+-- in which case the script has listed them in outbox_fallback. Step 2 therefore skips the rows that are listed in either
+-- table. All other rows in the range have been delivered.
 CREATE FUNCTION outbox_forget_slots(slots text[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

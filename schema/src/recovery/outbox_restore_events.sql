@@ -1,20 +1,21 @@
--- Copies the events that a slot holds up to the LSN "upto" into their outbox tables, where they become fallback rows. The
--- slot does not advance. The scripts recovery/repair_slot.sql and recovery/retire_slot.sql call this function before they
--- advance or drop a slot. "reader" is a role with the REPLICATION privilege, which is used to read the slot.
+-- Reads a slot's events up to the LSN "upto", and writes them into their outbox tables as fallback rows. The slot does not
+-- advance. The scripts recovery/repair_slot.sql and recovery/retire_slot.sql call this function before they advance or drop
+-- a slot. "reader" is the role with which the function reads the slot. That role has the REPLICATION privilege.
 --
 -- The function takes these steps:
--- 1. It restores the safety copies of any undelivered events that the slot has already moved past, for example because the
---    slot was recreated. Those events come first because they are older than the events that the slot still holds.
--- 2. It reads the slot's inserts and logical decoding messages. Every slot receives every message of the database,
---    including those for other slots. The function therefore takes only the messages that OutboxCdcSource would accept from
---    this slot.
--- 3. It stores each event temporarily in outbox_copies, in the form of a safety copy. These rows have 0 in the column
---    "shards", which distinguishes them from the writers' copies.
--- 4. It calls outbox_restore_shard, which turns the temporary copies into fallback rows.
+-- 1. The slot may have skipped undelivered events, for example because it was recreated. The function restores those events
+--    from their safety copies. It does so first because they are older than the events that the slot still holds.
+-- 2. The function reads the slot's inserts and logical decoding messages. Every slot receives every message of the
+--    database, including those for other slots. The function therefore takes only the messages that OutboxCdcSource would
+--    accept from this slot.
+-- 3. The function stores each event temporarily in outbox_copies, in the form of a safety copy. These temporary copies have
+--    0 in the column "shards", which distinguishes them from the writers' copies.
+-- 4. The function calls outbox_restore_shard, which turns the temporary copies into fallback rows.
 --
--- Each fallback row is stored with an LSN, and the relay publishes the rows in the order of these LSNs. The function
--- computes each row's LSN in the variable flag_lsn. The value rises from event to event, so the rows are published in
--- commit order. It also stays below the LSN of the event's commit record.
+-- Each fallback row has an entry in outbox_fallback. That entry is called a flag, and holds an LSN. The relay publishes
+-- fallback rows in the order of their flags' LSNs. The function computes each event's LSN in the variable flag_lsn. The
+-- value rises from event to event, so the rows are published in commit order. The value also stays below the LSN of the
+-- event's commit record.
 CREATE FUNCTION outbox_restore_events(slot text, publication text, upto pg_lsn, reader name) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -2,11 +2,11 @@
 -- back to NULL, that trigger causes the row to be replayed, which means published again. This function runs whenever
 -- outbox_regenerate generates the outbox's write functions.
 --
--- The usual UPDATE of published_at marks a row as published, and the trigger must not slow that UPDATE down. The WHEN
--- condition keeps such an UPDATE from calling the trigger's function. The trigger runs AFTER the update, because a BEFORE
+-- Most updates of published_at mark a row as published, and the trigger must not slow those updates down. Its WHEN
+-- condition therefore keeps them from calling the trigger's function. For the same reason, it is an AFTER trigger: a BEFORE
 -- trigger would make PostgreSQL lock the row an extra time.
 --
--- The function takes two locks on the table:
+-- outbox_create_replay_trigger takes two locks on the table:
 -- 1. It first requests a SHARE UPDATE EXCLUSIVE lock. That request makes PostgreSQL cancel an autovacuum of the table, and
 --    it blocks no writer while it waits.
 -- 2. CREATE TRIGGER then requests a stronger lock. Writers do queue behind that second request, so it times out after 200
@@ -31,13 +31,15 @@ $function$;
 
 COMMENT ON FUNCTION outbox_create_replay_trigger(regclass) IS 'Private: part of outbox_regenerate.';
 
--- Adds an outbox row to the table outbox_unmarked when an UPDATE sets its published_at to NULL. This is the function of the
--- trigger that outbox_create_replay_trigger creates. It fails if the row is an event that the relay cannot publish, such as
--- a binary payload for a relay that supports only text. It adds nothing for a polled outbox, because the polling relay
--- finds unpublished rows by itself.
+-- Notes that an outbox row has to be replayed, by listing the row in the table outbox_unmarked. A row is "unmarked" when an
+-- UPDATE sets its published_at back to NULL. The trigger outbox_replay calls this function for each such row.
 --
--- The rows are not replayed at once, because an UPDATE visits rows in any order. The trigger function
--- outbox_replay_unmarked sends them at commit, in the order of the column "position".
+-- The function does not replay the row at once, because an UPDATE visits rows in any order. At commit, the trigger function
+-- outbox_replay_unmarked sends all listed rows in the order of the column "position".
+--
+-- The function fails if the relay cannot publish the row's event, for example because the payload is binary and the relay
+-- supports only text. It lists nothing for an outbox with a polling relay, because that relay finds unpublished rows by
+-- itself.
 CREATE FUNCTION outbox_note_unmarked() RETURNS trigger
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -30,12 +30,9 @@ final class FunctionWrites implements PostgresWrites {
    * Calls the write function's <em>array form</em>, which is the overload that takes one array per
    * column. The SQL text is the same for any number of events, so that the driver prepares it once.
    *
-   * <p>Every parameter is cast to text[], so that PostgreSQL, not the driver, turns text into uuid
-   * and jsonb. That is needed for the Vert.x client, which accepts an array of strings only for a
-   * parameter whose type is text[].
+   * <p>The Vert.x client accepts an array of strings only for a parameter whose type is text[]. Every parameter is therefore cast to text[], and PostgreSQL, not the driver, converts the strings to uuid and jsonb.
    *
-   * <p>The function returns the event IDs. The writer already knows them, so the statement returns
-   * only their number.
+   * <p>The function returns the event IDs. The writer already knows them, so the statement only counts them.
    */
   private static final String ARRAY_FORM =
       "SELECT pg_catalog.cardinality(%s(?::text[]::uuid[], ?::text[], ?::text[], ?::text[], ?::text[], ?::text[]))";
@@ -44,8 +41,7 @@ final class FunctionWrites implements PostgresWrites {
       "SELECT %s(?::text, ?::text, ?::text, ?::jsonb, ?::jsonb, ?::uuid)";
 
   /**
-   * An extra result column for {@link #ARRAY_FORM}, which says whether the role may also call the
-   * overload for one event, {@link #ROW_FORM}. A DBA may have granted only the array form.
+   * An extra result column that can be appended to {@link #ARRAY_FORM}. The column says whether the connection's role may also call the <em>row form</em>, which is the overload that takes the values of one event. A DBA may have granted only the array form.
    */
   private static final String MAY_CALL_ROW_FORM =
       ", pg_catalog.has_function_privilege(pg_catalog.to_regprocedure(?::text || '(text, text, text, jsonb, jsonb, uuid)'), 'EXECUTE')";
@@ -62,8 +58,7 @@ final class FunctionWrites implements PostgresWrites {
   }
 
   /**
-   * Identifies a database and a role. The address is the JDBC URL without its parameters. Those can
-   * contain a password that keeps changing, which would make one login look like many.
+   * Identifies a database and a role. The address is the JDBC URL without its parameters. The parameters are omitted because they can contain a password that keeps changing, which would make one login look like many.
    */
   private record Login(String address, String role) {}
 

@@ -59,8 +59,7 @@ final class Program {
   }
 
   /**
-   * Returns the library types that the call's receiver is or extends. The receiver is the object on
-   * which the method is called. A type counts as a library type if the scanned source does not
+   * Returns the library types among the receiver's type and its supertypes. The receiver is the object on which the method is called. A type counts as a library type if the scanned source does not
    * declare it.
    */
   List<String> libraryTypes(Routine caller, Call call) {
@@ -147,8 +146,7 @@ final class Program {
   }
 
   /**
-   * Whether a call may reach a routine, in a language whose types are not known. A matching name is
-   * not enough. If the call has a receiver, the receiver's name or type must resemble the name of
+   * Whether a call may reach a routine of the same name. This method is used for languages other than Java, in which the scanner cannot rely on knowing the types. The matching name alone is not enough. If the call has a receiver, the receiver's name or type must resemble the name of
    * the routine's class or file. If the call has no receiver, the routine must be visible to the
    * caller, for example because it is in the same file or is imported.
    */
@@ -166,7 +164,7 @@ final class Program {
         || (target.owner.isEmpty() && resembles(target.path, call.receiver()));
   }
 
-  /** Whether the caller's file imports the target's file, or its directory. */
+  /** Whether the caller's file imports the target's file or the target's directory. */
   private boolean importsModule(Routine caller, Routine target) {
     List<String> parts = List.of(target.path.split("/", -1));
     return parts.subList(Math.max(0, parts.size() - 2), parts.size()).stream()

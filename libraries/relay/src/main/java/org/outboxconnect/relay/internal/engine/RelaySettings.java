@@ -73,15 +73,14 @@ public class RelaySettings extends AbstractConfig {
   private static final String WAIT = "wait";
 
   /**
-   * The margin in the size limit above which the relay does not load a stored event. A stored event
-   * can be larger than its Kafka record, because of Base64 and of headers that are not sent. The
-   * limit for a stored event is therefore twice the size limit of a record, plus this margin.
+   * Extra bytes that are added to the size limit for stored events. The relay does not load a stored event that exceeds that limit.
+ *
+ * <p>A stored event can be larger than its Kafka record, because it may be encoded in Base64 and may have headers that are not sent. The limit for stored events is therefore twice the size limit for records, plus these extra bytes.
    */
   private static final long STORED_MARGIN_BYTES = 1024 * 1024;
 
   /**
-   * A topic name that no event may have, because the CDC relay may send invalid events to this
-   * topic.
+   * The topic to which the CDC relay may send invalid events. The name is reserved for that purpose, so no event may have this topic as its destination.
    */
   private static final String QUARANTINE_TOPIC = "outbox.quarantine";
 
@@ -231,8 +230,7 @@ public class RelaySettings extends AbstractConfig {
    * Whether one relay should own all buckets. This applies only to a host that normally divides the
    * buckets among the running relays.
    *
-   * @param keepsOrder whether a relay that owns all buckets gets all events from the store in
-   *     order, and not only the events of each aggregate
+   * @param keepsOrder whether the store keeps the order of events across aggregates when one relay owns all buckets. If false, the store keeps only the order within each aggregate
    */
   protected boolean wantsOneOwner(boolean keepsOrder) {
     return false;

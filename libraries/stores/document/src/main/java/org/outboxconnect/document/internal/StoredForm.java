@@ -25,8 +25,7 @@ import org.outboxconnect.relay.store.StoreSession;
 public final class StoredForm {
 
   /**
-   * The version of the stored form of the collections and their items; see {@link
-   * Metadata#VERSION}.
+   * The version of the layout that this class defines. Each outbox stores the version of its own layout in {@link Metadata#VERSION}.
    */
   public static final int VERSION = 1;
 
@@ -41,8 +40,7 @@ public final class StoredForm {
   public static final String CREATED_AT = "created_at";
 
   /**
-   * The field that holds an event's bucket. Only unpublished events have this field, which keeps
-   * the index on it small.
+   * The field that holds an event's bucket. Only unpublished events have this field, so the index on the field stays small.
    */
   public static final String PENDING = "pending";
 
@@ -53,8 +51,7 @@ public final class StoredForm {
   public static final String HELD = "relay_held";
 
   /**
-   * The event's size as the database server measures it in a query. Unlike {@link #SIZE}, it is not
-   * a stored field.
+   * The field of a query result that holds the event's size. The database server computes this size during the query, whereas {@link #SIZE} is stored with the event.
    */
   public static final String MEASURED_SIZE = "measured_size";
 
@@ -63,12 +60,11 @@ public final class StoredForm {
   public static final String REPLAY = "replay";
 
   /**
-   * The field that holds an aggregate's highest sequence number, in the counter record that each
-   * aggregate has.
+   * The field that holds the highest sequence number of an aggregate's events. Each aggregate has a counter record, which contains this field.
    */
   public static final String LAST = "last";
 
-  /** The names of the fields that summarize an event. They omit its payload, headers and ID. */
+  /** The names of the fields that summarize an event. The list omits the event's payload, headers and ID. */
   public static final List<String> SUMMARY =
       List.of(
           AGGREGATE_TYPE,
@@ -141,7 +137,7 @@ public final class StoredForm {
    * Validates the name of an outbox, and returns it without the double quotes that may surround it
    * as an SQL identifier.
    *
-   * @throws IllegalArgumentException if it is invalid or reserved
+   * @throws IllegalArgumentException if the name is invalid or reserved
    */
   public static String requireName(String given) {
     String name = given.replaceFirst("^\"(.*)\"$", "$1");

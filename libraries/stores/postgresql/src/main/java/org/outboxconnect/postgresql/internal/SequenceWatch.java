@@ -9,14 +9,9 @@ import org.outboxconnect.contract.internal.Queries;
 
 /**
  * Detects that the sequence of the outbox's {@code position} column was reset, so that positions
- * are being reused. PostgreSQL gives a restarted sequence a new data file, so a restart is detected
- * even after the sequence has passed its previous value. A reset with {@code setval} keeps the data
- * file, so such a reset is detected only while the sequence's value is lower than at the previous
- * check.
+ * are being reused. There are two kinds of reset. A restart, as with {@code ALTER SEQUENCE ... RESTART}, gives the sequence a new data file. This class notices the new file even after the sequence has passed its previous value. A call of {@code setval} keeps the data file. This class notices that kind of reset only while the sequence's value is lower than at the previous check.
  *
- * <p>The query of this class runs after every read of the outbox anyway, so the same query also
- * checks whether the WAL has been flushed. That tells the relay whether the rows that it has just
- * read are durable.
+ * <p>This class also checks whether the WAL has been flushed, which tells the relay whether the rows that it has just read are durable. The query for the sequence runs after every read of the outbox anyway, so that query makes both checks.
  */
 final class SequenceWatch {
 
@@ -76,7 +71,7 @@ final class SequenceWatch {
   /**
    * Whether the connection may call the functions that return the WAL's insert and flush positions.
    * Some managed servers refuse those calls. This method also returns false if the connection is
-   * lost. That failure is not hidden, because the caller's next statement fails too.
+   * lost. The caller still learns of the lost connection, because its next statement fails.
    */
   static boolean hasWalFunctions(Connection connection) {
     try {

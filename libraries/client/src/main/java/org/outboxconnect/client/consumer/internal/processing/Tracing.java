@@ -27,8 +27,7 @@ public final class Tracing {
   private final Supplier<OpenTelemetry> source;
 
   /**
-   * Creates an instance that gets its {@link OpenTelemetry} from {@code source}, once per
-   * transaction.
+   * Creates an instance that asks {@code source} for the {@link OpenTelemetry} once in each transaction.
    */
   public Tracing(Supplier<OpenTelemetry> source) {
     this.source = source;

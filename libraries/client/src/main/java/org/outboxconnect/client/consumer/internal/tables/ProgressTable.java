@@ -14,9 +14,7 @@ import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Restored;
 
 /**
- * Accesses the table {@code inbox_progress}, which records a consumer's last batch of each
- * partition, and whether that batch finished. A partition's row stores two offsets. The records
- * from {@code finished_to} up to {@code started_to} are <em>in flight</em>, which means that their
+ * Accesses the table {@code inbox_progress}, which has a row for each consumer and partition. The row describes the last batch that the consumer began in the partition, and shows whether that batch finished. It stores two offsets, {@code finished_to} and {@code started_to}. The records from the first offset up to the second are <em>in flight</em>, which means that their
  * processing has begun but not finished. If a consumer finds records that an earlier process has
  * left in flight, that process has crashed or failed.
  *
@@ -29,13 +27,11 @@ import org.outboxconnect.client.consumer.internal.Restored;
 public interface ProgressTable {
 
   /**
-   * A partition's state before a batch.
+   * A partition's state just before a new batch begins. The partition's row then still describes the previous batch.
    *
    * @param unfinished the offsets from {@code finished_to} to {@code started_to}; 0 to 0 if the
    *     partition has no row
-   * @param run a UUID whose first half identifies the run that wrote the row. Its second half is
-   *     the {@link ProgressTable#fingerprint} of the first message in the batch that the row
-   *     describes. Null if the partition has no row
+   * @param run two 64-bit values that are packed into a UUID; null if the partition has no row. The first value identifies the run that wrote the row. The second is the {@link ProgressTable#fingerprint} of the partition's first record in the previous batch
    * @param interrupted whether the new batch contains records that an earlier process left in
    *     flight when it crashed or failed
    * @param anyParked whether {@code inbox_parked} may hold dead letters of this consumer. If it is
@@ -82,15 +78,13 @@ public interface ProgressTable {
   /**
    * Marks the records as in flight, and returns the previous state of each partition.
    *
-   * @param ranges the offsets of the records; the range is empty for an assigned partition that has
-   *     no records in this batch
+   * @param ranges the range of offsets that the batch covers in each partition. The range is empty for an assigned partition that has no records in this batch
    */
   List<Progress> begin(Map<TopicPartition, Range> ranges, List<Received> records)
       throws SQLException;
 
   /**
-   * Advances {@code finished_to} of the partitions, in the transaction that applies or dead-letters
-   * their records. On PostgreSQL, this method also makes the commit of that transaction durable.
+   * Advances each partition's {@code finished_to} to its offset in {@code ends}. This happens in the transaction that applies or dead-letters the partition's records. On PostgreSQL, this method also makes the commit of that transaction durable.
    *
    * @throws Restored if a partition's row is missing, or its {@code finished_to} is below the
    *     checkpoint. This means that the database has lost transactions since the batch began. The
@@ -105,14 +99,11 @@ public interface ProgressTable {
    */
   boolean hasReached(TopicPartition partition, long checkpoint) throws SQLException;
 
-  /** Marks the records from {@code finished_to} up to these offsets as in flight in this run. */
+  /** Records that this run has begun to process each partition's records from {@code finished_to} up to the partition's offset in {@code ends}. Those records then count as in flight. */
   void mark(Map<TopicPartition, Long> ends) throws SQLException;
 
   /**
-   * Whether the consumer has a row with the same partition number but another topic name, whose
-   * {@code finished_to} is at or beyond the checkpoint. A topic can get a new name when it is
-   * mirrored to another Kafka cluster. The partition's progress is then still stored under the old
-   * name.
+   * Whether the partition has reached the checkpoint under another topic name. A topic can get a new name when it is mirrored to another Kafka cluster. The partition's progress is then still stored under the old name. This method therefore examines the consumer's rows that have the same partition number but another topic name. It returns true if {@code finished_to} is at or beyond the checkpoint in one of those rows.
    */
   boolean hasReachedUnderOtherName(TopicPartition partition, long checkpoint) throws SQLException;
 
@@ -124,8 +115,7 @@ public interface ProgressTable {
   boolean isVisible(TopicPartition partition) throws SQLException;
 
   /**
-   * Empties the range of offsets in flight in this run's rows of these partitions, so that an
-   * orderly stop does not look like a crash.
+   * Records that these partitions have no records in flight, so that an orderly stop does not look like a crash. This method changes only the rows that this run has written.
    */
   void cancel(Set<TopicPartition> partitions) throws SQLException;
 }

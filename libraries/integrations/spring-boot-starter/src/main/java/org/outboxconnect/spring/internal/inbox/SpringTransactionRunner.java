@@ -41,7 +41,7 @@ final class SpringTransactionRunner implements TransactionRunner {
   private final Map<String, Target> named = new ConcurrentHashMap<>();
   private final ListenerGuard guard = new ListenerGuard();
 
-  // The transaction manager and attributes that the method select has chosen for this thread. The
+  // The transaction manager and attributes that select() has chosen for this thread. The
   // ThreadLocal is not static, because each application context needs its own. It does not leak,
   // because its value is removed after use.
   @SuppressWarnings("ThreadLocalUsage")
@@ -115,8 +115,7 @@ final class SpringTransactionRunner implements TransactionRunner {
 
   /**
    * Makes {@link #run} use the wanted transaction manager and attributes on this thread, until the
-   * returned object is closed. Returns null if the wanted attributes are the defaults, because
-   * nothing has to change then.
+   * returned object is closed. Returns null if the wanted manager and attributes are the defaults, because nothing has to change then.
    */
   @Nullable AutoCloseable select(ListenerTransaction wanted) {
     if (isSame(wanted, ListenerTransaction.UNDECLARED)) {
@@ -128,9 +127,7 @@ final class SpringTransactionRunner implements TransactionRunner {
   }
 
   /**
-   * Lets the {@link ListenerGuard} observe the application's transactional beans. The guard can
-   * then fail a listener that calls such a bean, if the bean requests a database or an isolation
-   * level that the listener's transaction cannot provide. Call this method once, when the first
+   * Lets the {@link ListenerGuard} observe the application's transactional beans. A listener may call such a bean, and the bean may request a database or an isolation level that the listener's transaction cannot provide. The guard then fails the listener. Call this method once, when the first
    * listener is registered.
    */
   void observeTransactionalBeans() {

@@ -22,7 +22,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
  * the inbox that it already uses. A second outbox would have no relay, and a second inbox would not
  * recognize duplicates of the events that were applied before.
  *
- * @param versions the installed version of the outbox or the inbox, for each schema that has it
+ * @param versions maps each schema that contains an outbox to the installed version of that outbox. If {@code part} is the inbox, the map describes the inboxes instead
  * @param path the connection's search path
  */
 record Placement(SchemaPart part, Map<String, Integer> versions, List<String> path) {
@@ -69,10 +69,7 @@ record Placement(SchemaPart part, Map<String, Integer> versions, List<String> pa
 
   /**
    * Throws if the migrations would create a second outbox or inbox. {@code preferred} is the schema
-   * that {@code outbox.migrations.schema} names. Suppose that this application has used an outbox
-   * in schema A, and that the property is then set or changed to schema B. If {@link #found} does
-   * not find the outbox in A, the migrations would create a new one in B, and the application would
-   * stop using the old one.
+   * that {@code outbox.migrations.schema} names. <p>Suppose that this application has used an outbox in schema A, and that the property is then set or changed to schema B, which has no outbox. If A is neither on the search path nor the schema {@code outbox_connect}, {@link #found} ignores the outbox in A. The migrations would then create a new outbox in B, and the application would stop using the old one.
    */
   void requireNoSecond(String preferred) {
     boolean wouldInstall = found().isEmpty() && !homes().contains(preferred);
@@ -109,10 +106,7 @@ record Placement(SchemaPart part, Map<String, Integer> versions, List<String> pa
   }
 
   /**
-   * Returns the schema of the installation that the application uses if no property names a schema.
-   * That is the first installation on the search path or, failing that, the installation in {@code
-   * outbox_connect}. An installation in any other schema is ignored, because it may belong to
-   * another service.
+   * Returns the schema of the existing outbox or inbox that the application uses if no property names a schema. This method looks first in the schemas of the search path, in their order, and then in {@code outbox_connect}. It ignores an outbox or inbox in any other schema, because that one may belong to another service.
    */
   Optional<String> found() {
     return onPath().or(() -> Optional.of(Installations.OWN_SCHEMA).filter(homes()::contains));

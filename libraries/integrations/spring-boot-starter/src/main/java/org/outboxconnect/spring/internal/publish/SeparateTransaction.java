@@ -65,10 +65,7 @@ final class SeparateTransaction {
   }
 
   /**
-   * Takes a connection from the pool, in addition to any that this thread already holds. If all
-   * connections of the pool belong to threads that wait for an additional connection, none of those
-   * threads can continue. This method therefore throws if waiting would put the pool into that
-   * state. The calling thread can then release its connections, so that the other threads can
+   * Takes a connection from the pool, in addition to any that this thread already holds. <p>The pool is deadlocked if all its connections belong to threads that wait for an additional connection. If this thread would cause that deadlock by waiting too, this method throws instead of waiting. The calling thread can then release its connections, so that the other threads can
    * continue.
    */
   private Connection borrow(DataSource source) throws SQLException {
@@ -123,8 +120,7 @@ final class SeparateTransaction {
 
   /**
    * Counts the connections of this data source that the thread holds. The result is 0 for a routing
-   * data source or a {@link LazyConnectionDataSourceProxy}. With those, it is unknown which pool a
-   * connection is from, or whether it has been taken from a pool yet.
+   * data source or a {@link LazyConnectionDataSourceProxy}. A routing data source hides which pool a connection is from, and the proxy hides whether a connection has been taken from the pool yet.
    */
   private static int heldConnections(DataSource source) {
     if (DataSources.router(source).isPresent()
