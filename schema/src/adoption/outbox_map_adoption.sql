@@ -10,8 +10,7 @@
 -- The setting order_by names the columns by which the table's existing rows are sorted before they are sent. Suppose that
 -- the stored order_by names a column that the table no longer has, and that the caller gives no new order_by. The function
 -- then clears the setting instead of failing. That lets outbox_adopt ask the operator again how to order the rows, as it
--- does for
--- a table that is adopted for the first time.
+-- does for a table that is adopted for the first time.
 CREATE FUNCTION outbox_map_adoption(
   source regclass, outbox regclass, constants jsonb, columns jsonb, header_columns text[], waiting text, order_by text)
 RETURNS outbox_adoptions
