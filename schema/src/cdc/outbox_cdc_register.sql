@@ -3,33 +3,36 @@
 -- connector reads logical decoding messages. "carries_bytes" says whether the connector can publish binary payloads and
 -- tombstones. If carries_bytes is NULL, the value that an earlier call has recorded stays unchanged.
 --
--- The steps below use two terms:
+-- The steps below use three terms:
 --
 -- - A flag is a row of outbox_fallback. It marks an outbox row as a fallback row, and holds an LSN. The relay publishes the
 --   fallback row before any change at or after that LSN.
--- - A bookmark is a row of outbox_bookmarks. It records how far a repeated scan has got, so that the next scan need not
---   start at the beginning.
+-- - A flag is inherited if it comes from a restored dump or an upgraded cluster. Its LSN then belongs to another WAL, and
+--   cannot be compared with this server's LSNs.
+-- - A bookmark is a row of outbox_bookmarks. It records how far a repeated scan of a table has got, so that the next scan
+--   need not start at the beginning.
 --
 -- The function takes these steps:
 --
--- 1. It assigns the given slot and publication to each outbox that was never given a slot. Such an outbox has no relay, and
---    still has the default slot name "outbox", although no slot of that name exists or is recorded in outbox_slots. The
---    outbox is changed only if the given slot can deliver its rows.
--- 2. It records a possible gap if the server has been promoted, restored or upgraded since the previous call, because that
---    can undo commits. It also checks whether the slot has skipped WAL that the relay never confirmed, which can be a
---    possible gap too (see outbox_note_slot_skip). It then stores the connector's publication and the server's identity in
---    outbox_slots.
--- 3. It gives new LSNs to inherited flags, which are flags from a restored dump or an upgraded cluster. Their LSNs belong
---    to another WAL, and cannot be compared with this server's LSNs. Their fallback rows are older than everything in this
---    server's WAL, so the flags get the lowest LSNs, in their existing order. If outbox_fallback is large, the function
---    stores a bookmark which shows that this server has examined the flags. That saves a scan of the table at every call.
+-- 1. It assigns the given slot and publication to each outbox that was never given a slot, provided that the given slot can
+--    deliver the outbox's rows. An outbox was never given a slot if it has no registered relay, its slot name is still the
+--    default "outbox", and no slot of that name exists or is recorded in outbox_slots.
+-- 2. It records a possible gap if the server has been promoted, restored or upgraded since the previous call, because each
+--    of those can undo commits. It also checks whether the slot has skipped WAL that the relay never confirmed, which can
+--    be a possible gap too (see outbox_note_slot_skip). It then stores the connector's publication and the server's
+--    identity in outbox_slots.
+-- 3. It gives new LSNs to the inherited flags. The fallback rows of those flags are older than everything in this server's
+--    WAL, so the flags get the lowest LSNs, in their existing order. Finding the inherited flags takes a scan of
+--    outbox_fallback. If that table is large, the function stores a bookmark to show that this server has examined the
+--    flags, and later calls skip the scan.
 -- 4. For each outbox, it records a possible gap if the publication has been changed or recreated.
 -- 5. It records the outbox's kind of relay, and the payloads that the connector supports. It takes a lock before it changes
 --    the kind of relay, because a polling relay may be registering at the same time.
 -- 6. It records a baseline in outbox_marks, if the outbox has no baseline yet and its slots work. The baseline is a value
---    of the outbox's column "position", and the slot has seen every row with a higher position. outbox_status needs the
---    baseline to count the rows that the slot has missed.
--- 7. It moves the bookmarks of the slot's other scans forward, such as the bookmark of the search for fallback rows.
+--    of the outbox's column "position". Every row with a higher position reaches the slot, whereas the other rows may be
+--    older than the slot. outbox_status needs the baseline to count the rows that the slot has missed.
+-- 7. It calls outbox_advance_bookmarks, which moves the bookmarks of other repeated scans forward, such as the bookmark of
+--    the search for fallback rows.
 CREATE FUNCTION outbox_cdc_register(slot text, publication text, messages boolean, carries_bytes boolean DEFAULT NULL) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,18 +1,20 @@
--- Changes the number of shards of an outbox, and returns the LSN at which the new connectors continue. An operator calls it
--- after creating the new publications and slots, and stopping the old connectors.
+-- Changes the number of shards of an outbox, and returns the LSN at which the new connectors continue.
 --
--- The change does not lock the outbox, so no writer waits, and only delivery pauses. Instead of a lock, it relies on an
--- overlap: the old connectors keep running until their slots have confirmed all the WAL before the start of the new slots.
--- Every event is therefore either delivered already or available in a new slot. Events stay in order, because the old
--- connectors have stopped before any new connector starts. See
--- docs/development/rationale.md#how-can-the-number-of-shards-change-without-a-lock.
+-- Each shard has its own publication, slot and connector. An operator first creates the new publications and slots, while
+-- the old connectors keep running. The operator then waits until the old slots have confirmed all the WAL before the start
+-- of the new slots. Only then does the operator stop the old connectors, call this function, and start the new connectors.
 --
--- 1. The function fails if outbox_change_obstacle reports that a precondition, such as the overlap, is not met.
+-- With this order, every event is either delivered already or available in a new slot. Events stay in order, because the
+-- old connectors have stopped before any new connector starts. The change therefore needs no lock on the outbox: no writer
+-- waits, and only delivery pauses. See docs/development/rationale.md#how-can-the-number-of-shards-change-without-a-lock.
+--
+-- 1. The function fails if outbox_change_obstacle reports that a precondition is not met, for example because the old slots
+--    have not confirmed enough WAL yet.
 -- 2. It advances the new slots to the LSN that all old slots have confirmed. The fastest old shards may have delivered
 --    events beyond that LSN, and the new shards deliver those events again.
 -- 3. It transfers the outbox's row in outbox_marks to the new shards. In that row, the housekeeping function
---    outbox_mark_published notes the RETAINED rows that it will mark as published once the slots have confirmed them. The
---    notes remain usable with the new slots, because no event is skipped. The old shards have published the events before
+--    outbox_mark_published notes the RETAINED rows that it will mark as published once the slots have confirmed them. What
+--    is noted stays true with the new slots, because no event is skipped: the old shards have published the events before
 --    the LSN of step 2, and the new shards publish the later events.
 -- 4. It registers the new number of shards, by calling outbox_create.
 CREATE FUNCTION outbox_change_shards(

@@ -1,10 +1,11 @@
--- Checks whether a slot would deliver a row that is inserted into the table "outbox" now. It returns NULL if so, and
+-- Checks whether a slot would deliver a row that is inserted into the given outbox table now. It returns NULL if so, and
 -- otherwise a code such as slot_missing, which outbox_shard_obstacle turns into a message. "filter" is the row filter that
--- the publication of a shard must have, or NULL for an outbox without shards. The functions for the connector, for spilling
--- and for recovery call this function.
+-- the publication of a shard must have, or NULL for an outbox without shards. The callers include the connector's SQL
+-- functions, and the functions that spill or recover a slot.
 --
--- The check has the same source code on every server version, and adapts to the version when it runs. The generated write
--- functions that use the check therefore remain safe after pg_upgrade.
+-- pg_upgrade carries functions over to the new server version unchanged, including the generated write functions that rely
+-- on this check. The check therefore has the same source code on every version, and adapts to the version when it runs.
+-- This keeps the write functions safe after an upgrade.
 CREATE FUNCTION outbox_slot_check(outbox regclass, slot text, publication text, filter text) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -18,17 +19,17 @@ COMMENT ON FUNCTION outbox_slot_check(regclass, text, text, text) IS
   'Private: NULL if the slot would deliver a row that is inserted now, otherwise a code that outbox_shard_obstacle explains.';
 
 -- Evaluates the conditions of outbox_slot_check. "fault" is the code that outbox_slot_check returns. "keeps_wal" is true
--- while the WAL that the slot needs is within the limit max_slot_wal_keep_size. The write functions call this function
--- directly. They cache a successful check, and call the function again when the cached result has expired.
+-- while the WAL that the slot needs is within the limit max_slot_wal_keep_size. The write functions call outbox_slot_state
+-- directly. They cache a successful check, and repeat the call when the cached result has expired.
 --
 -- Up to PostgreSQL 17, decoding fails at any change that was written while the publication did not exist. A slot that is
 -- older than its publication can contain such a change. On those versions, the function therefore reports the fault
 -- slot_unproven if the slot may be older than the publication. It does not report that fault if outbox_slots.decodable_with
 -- records that the slot can be decoded with this publication.
 --
--- The query reads the columns prqual and prattrs of pg_publication_rel. PostgreSQL 14 does not have these columns. The
--- subquery postgres_14 therefore supplies a row with NULL columns of the same names. On PostgreSQL 14, the names resolve to
--- that row.
+-- The query reads the columns prqual and prattrs of pg_publication_rel. PostgreSQL 14 does not have these two columns. To
+-- keep the query valid on that version, the subquery postgres_14 supplies a row with two NULL columns of the same names. On
+-- PostgreSQL 14, the names resolve to that row instead of pg_publication_rel.
 --
 -- The function has no SET clause, so that PostgreSQL inlines it into the caller's query and plans it with the caller's
 -- constants. It is safe without its own search_path, because every caller sets a fixed search_path, and only the function's

@@ -3,9 +3,11 @@
 -- - An interval from 0s to 1 year. Copying starts when Kafka has acknowledged nothing for that long, so 0s copies every
 --   event.
 -- - "never". Writers store no copies.
--- - "default". The interval is normally 30 seconds. Writers learn of Kafka's acknowledgments from the connector's
---   heartbeats. If a healthy connector can go more than 30 seconds without reporting an acknowledgment, the default
---   interval is extended to that longer time.
+-- - "default". The interval is 30 seconds, or longer if the connector reports less often.
+--
+-- The default depends on the connector because writers learn of Kafka's acknowledgments only from the reports in the
+-- connector's heartbeats. If a healthy connector can go more than 30 seconds without reporting an acknowledgment, the
+-- default interval is extended to that longer time. Otherwise writers would store copies although the connector is healthy.
 CREATE FUNCTION outbox_set_copy_after(after text, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

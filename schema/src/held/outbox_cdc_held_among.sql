@@ -1,11 +1,13 @@
 -- Returns those of the given aggregates that have events in outbox_held for a slot. An aggregate is identified by the hash
 -- of its type and ID. The CDC relay calls this function to find out which new events have to wait behind held events.
 --
--- The query is written so that the planner has to use the index outbox_held_aggregate:
+-- The query is written so that the planner has to use the index outbox_held_aggregate, on (aggregate_hash, slot_name,
+-- place). Sorting is disabled, and only that index provides the order of the ORDER BY.
 --
--- - Sorting is disabled, and only that index provides the order of the ORDER BY.
--- - The conditions on aggregate_hash and slot_name use BETWEEN and || '' instead of plain equalities. With plain
---   equalities, the planner would scan the primary key if the table's statistics show one aggregate with many events.
+-- For the same purpose, the conditions on aggregate_hash and slot_name use BETWEEN and || '' instead of plain equalities.
+-- With plain equalities, the planner would know that both columns are constant, so the rows would only have to be ordered
+-- by place. The primary key (slot_name, place) provides that order too. The planner would then scan the primary key if the
+-- table's statistics show one large aggregate, which means an aggregate with many held events.
 CREATE FUNCTION outbox_cdc_held_among(slot text, hashes bigint[]) RETURNS SETOF bigint
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,29 +1,32 @@
--- Gives the shared tables of the installation to the role that owns its functions, and guards against an outdated version
--- of admin/1_roles.sql, the script that creates the roles and assigns the owner. The installation script and
--- outbox_report_grants call this function.
+-- Makes the owner of an installation's functions the owner of its tables too, and guards against an outdated version of
+-- admin/1_roles.sql. That script creates the roles and assigns the owner. An installation is a schema in which the outbox
+-- migrations ran. The installation script and outbox_report_grants call this function.
 --
 -- An installation belongs either to the shared role outbox_owner, which several installations on a server can use, or to a
 -- role of its own, such as outbox_owner_shop. An outdated admin/1_roles.sql gives all functions to the shared role, but
--- only the tables that existed in its release. If the remaining tables keep another owner, writes fail. The function
--- prevents that in two steps:
+-- only the tables that existed in the script's release. If the remaining tables keep another owner, writes fail. This
+-- function prevents that in two steps.
 --
--- 1. It changes the owner of each table that does not belong to the owner of the functions. It skips the changes for which
---    the current role lacks the privileges. If the functions belong to the shared role but a table belongs to an
---    installation's own role, the function stops and returns the table's owner, so that the caller can raise an error. In
---    every other case the result is NULL.
--- 2. It creates an empty procedure named outbox_emit without arguments, the "blocker". The blocker stops the first
---    release's admin/1_roles.sql. That script calls none of our functions, so step 1 never runs for it. But the script runs
---    GRANT EXECUTE ON FUNCTION for every routine named outbox_emit, and that statement fails for a procedure.
+-- Step 1 gives each table that the migrations have created to the owner of the functions. It skips any change for which the
+-- current role lacks the privileges. One case is treated differently. If the functions belong to the shared role but a
+-- table belongs to an installation's own role, an outdated script has tried to give that installation to the shared role.
+-- This function then stops and returns the table's owner, so that the caller can raise an error. In every other case the
+-- result is NULL.
 --
--- If the outbox already belongs to the shared role, the blocker is not needed, and step 2 drops it instead. If the user has
--- created a routine with the blocker's name and signature, step 2 does nothing.
+-- Step 2 guards against the first release's admin/1_roles.sql. That script calls none of our functions, so it never
+-- triggers step 1, and has to be made to fail instead. The script runs GRANT EXECUTE ON FUNCTION for every routine named
+-- outbox_emit, and that statement fails for a procedure. Step 2 therefore creates the "blocker", an empty procedure named
+-- outbox_emit without arguments. If the outbox already belongs to the shared role, the script would change no owner, so
+-- step 2 drops the blocker instead. If the user has created a routine with the blocker's name and signature, step 2 does
+-- nothing.
 --
--- The write function outbox_emit has the same name as the blocker. Our code tells routines with that name apart by the text
--- "-- Made by outbox_create" in their bodies:
--- - A body that starts with the text belongs to a generated write function.
--- - The blocker has the text in its second line. outbox_regenerate, which generates the write functions, therefore accepts
---   the blocker as ours, but the blocker is not mistaken for a write function.
--- - A body without the text belongs to a routine of the user's.
+-- A routine named outbox_emit can thus be a generated write function, the blocker, or a routine of the user's. Our code
+-- tells them apart by a line in their bodies that begins with "-- Made by outbox_create":
+-- - In a generated write function, that line is the first line.
+-- - A routine of the user's lacks the line. outbox_regenerate, which generates the write functions, fails if it finds such
+--   a routine.
+-- - In the blocker, that line is the second line. The blocker has the line so that outbox_regenerate does not fail. The
+--   line must not come first, or the blocker would be mistaken for a write function.
 CREATE FUNCTION outbox_align_owners() RETURNS regrole
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -85,12 +85,8 @@ final class EventRecord extends SourceRecord {
   EventRecord(Message message, String table) {
     super(
         Map.of("table", table),
-        Map.of(
-            "position",
-            message
-                .receipt()
-                .event()
-                .position()), // This offset is only informational. The relay never resumes from it.
+        // This source offset is only informational. The relay never resumes from it.
+        Map.of("position", message.receipt().event().position()),
         message.topic(),
         message.partition(),
         message.original() == null ? Schema.STRING_SCHEMA : Schema.OPTIONAL_BYTES_SCHEMA,

@@ -29,13 +29,9 @@ final class PostgresInboxRecorder implements InboxRecorder {
   private static final InboxChecks.Sql SQL =
       InboxChecks.Sql.of(INSERT + ON_CONFLICT + " RETURNING %s, " + PostgresBackend.DURABLE_COMMIT);
 
-  // Records a list of IDs with the SQL function inbox_record, which returns the duplicates. That
-  // function first tries a plain insert of the sorted IDs, without ON CONFLICT. The plain insert
-  // costs one subtransaction per call. If it fails on a duplicate, it also leaves dead rows for the
-  // IDs that sort before the duplicate. A plain insert succeeds even if the table lacks its primary
-  // key, and the function as migration V5 defines it has no other check for the key. The CTE
-  // needs_key detects that defect. It inserts no rows, but its ON CONFLICT clause fails without the
-  // key.
+  // Records a list of IDs with the SQL function inbox_record, which returns the duplicates. That function first tries a plain insert of the sorted IDs, without ON CONFLICT. The plain insert costs one subtransaction per call. If it fails on a duplicate, it also leaves dead rows for the IDs that sort before the duplicate.
+  //
+  // The CTE needs_key makes the statement fail if the table lacks its primary key. The CTE inserts no rows, but its ON CONFLICT clause requires the key. This check is needed because the database may still have the version of inbox_record from migration V5, which does not check for the key. Without the key, the plain insert would accept every duplicate as a new message.
   private static final InboxChecks.Sql LIST_SQL =
       InboxChecks.Sql.of(
           """
@@ -121,8 +117,7 @@ final class PostgresInboxRecorder implements InboxRecorder {
         if (duplicates.length == 0) {
           checks.verify(connection, row, what);
         } else {
-          // Check the table's indexes before trusting the result. As migration V5 defines it,
-          // inbox_record reports a conflict on any unique index as a duplicate.
+          // Check the table's indexes before trusting the result. The version of inbox_record from migration V5 reports a conflict on any unique index as a duplicate, so an additional unique index could make a new message look like a duplicate.
           checks.check(connection, what);
         }
         for (Object duplicate : duplicates) {

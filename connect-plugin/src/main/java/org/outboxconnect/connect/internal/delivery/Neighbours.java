@@ -14,13 +14,10 @@ import org.jspecify.annotations.Nullable;
  * <p>The first kind is an event of the same topic. A refusal from Kafka names only the topic, so it
  * would not show which of the two events was refused.
  *
- * <p>The second kind is an event of the same aggregate. Suppose that event A is still in flight
- * when the later event B is parked, and that A is then not delivered. When the relay reads A again,
- * it holds A behind the parked event B, which is the wrong order.
+ * <p>The second kind is an event of the same aggregate. Once an aggregate has a parked event, the relay makes every event that it reads for that aggregate wait behind the parked event. Suppose that event A is still in flight when the later event B is parked. The delivery of A then fails, so the relay reads A again. A would wait behind B, although A has to be delivered first.
  *
- * @param heartbeatTopic null if the relay sends no heartbeats
- * @param knowsTopics false if an SMT may send events that were meant for different topics to the
- *     same topic
+ * @param heartbeatTopic the topic of the relay's heartbeat records; null if the relay sends no heartbeats
+ * @param knowsTopics whether the task can predict each record's final topic. If false, an SMT may route any two events to the same topic, so no earlier event may be in flight
  */
 record Neighbours(@Nullable String heartbeatTopic, boolean knowsTopics) {
 

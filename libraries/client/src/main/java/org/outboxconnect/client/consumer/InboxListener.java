@@ -69,7 +69,7 @@ public interface InboxListener {
    * The consumer could not fetch a payload from the payload store, which is the external storage
    * for large payloads, such as S3. The transaction is retried, which does not count as an attempt.
    *
-   * @param failures the consecutive failures of this transaction
+   * @param failures the number of consecutive failures of this transaction
    */
   default void payloadStoreFailed(int failures, Throwable failure) {}
 }

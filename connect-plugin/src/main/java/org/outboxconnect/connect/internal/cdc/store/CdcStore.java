@@ -21,9 +21,7 @@ public interface CdcStore extends AutoCloseable {
   }
 
   /**
-   * Runs the work, and lets each of its statements wait at most 100 ms for a lock. Before the relay
-   * sends new events, it has to run queries on the same connection. A longer wait would therefore
-   * delay those events.
+   * Runs the work, and lets each of its statements wait at most 100 ms for a lock. A statement that waits blocks this instance's only connection. The relay has to run queries on that connection before it sends new events, so a longer wait would delay those events.
    *
    * @return false if the work has ended early because it could not get a lock. This instance is
    *     still usable in that case
@@ -37,12 +35,9 @@ public interface CdcStore extends AutoCloseable {
   Findings register() throws SQLException;
 
   /**
-   * Writes a heartbeat row, which the relay later reads from the slot. This method also stores the
-   * commit time up to which Kafka has acknowledged every record. If that time lies too far in the
-   * past, the relay is behind, and writers then store safety copies of their events.
+   * Writes a heartbeat row, which the relay later reads from the slot. This method also stores {@code acknowledgedMicros} in the database. Writers read that time to learn whether the relay is behind. If the time lies too far in the past, they store safety copies of their events.
    *
-   * @param acknowledgedMicros the commit time of the newest heartbeat up to which Kafka has
-   *     acknowledged every record, or 0
+   * @param acknowledgedMicros the time up to which Kafka has acknowledged every record, in microseconds since 1970. It is the commit time of the newest heartbeat that has no unacknowledged record before it, or 0 if there is no such heartbeat
    */
   void writeHeartbeat(Findings findings, long acknowledgedMicros) throws SQLException;
 
@@ -78,8 +73,8 @@ public interface CdcStore extends AutoCloseable {
   HeldStore takeHeld(String installation, String session) throws SQLException;
 
   /**
-   * Makes a session the only reader of the spilled changes, and returns access to those changes.
-   * The result is empty if the outbox schema does not have migration V19 yet.
+   * Makes the given session the only reader of the spilled changes, and returns access to those changes. The spilled changes are those that {@code outboxctl spill} has moved from the slot to a table. The result is empty if the outbox schema does not have migration V19 yet.
+ * @param stored the offset that Kafka Connect has stored for the connector
    */
   Optional<SpillStore> takeSpilled(Findings findings, String session, Position stored)
       throws SQLException;

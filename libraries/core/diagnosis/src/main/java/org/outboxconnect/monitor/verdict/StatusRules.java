@@ -39,17 +39,14 @@ public final class StatusRules {
    * Diagnoses a relay that is behind. The result is empty if the outbox's status already reports a
    * problem. That problem is the cause of any delay, and is reported instead of the delay.
    *
-   * @param limit the longest delay that is fine; null for the default threshold
+   * @param limit the longest delay that is not reported; null to use the default threshold
    */
   public Optional<Diagnosis> late(@Nullable Duration limit) {
     Duration time = status.relayDelay();
     if (time == null || status.problemCode() != null) {
       return Optional.empty();
     }
-    // A longer delay is allowed if the status lists the kind of relay as "unknown". Such a relay
-    // can be Debezium's PostgresConnector, which does not enter itself in the registry. That
-    // connector confirms WAL only when the worker flushes its offsets, so its delay looks longer
-    // than it is.
+    // Debezium's PostgresConnector confirms WAL only when the worker flushes its offsets, so its delay looks longer than it is. That connector does not register in outbox_registry, so the status lists its kind of relay as "unknown". The default threshold therefore allows a longer delay for an "unknown" relay.
     Severity byDefault =
         new Delay(time, status.relay().equals("unknown")).severity(Thresholds.DEFAULTS);
     boolean isLate = limit == null ? byDefault != Severity.OK : time.compareTo(limit) > 0;

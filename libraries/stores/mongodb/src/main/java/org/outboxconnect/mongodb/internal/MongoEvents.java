@@ -58,9 +58,7 @@ public final class MongoEvents extends MongoState {
 
   /**
    * The minimum number of events for which {@link #mark} uses transactions, which are faster for a
-   * backlog. A smaller batch is marked as published without a transaction, because a transaction
-   * has a drawback. If the relay's process hangs while the transaction is open, MongoDB keeps the
-   * transaction's locks for a minute.
+   * backlog. Transactions also carry a risk: if the relay's process hangs while a transaction is open, MongoDB keeps the transaction's locks for a minute. A smaller batch is therefore marked as published without a transaction.
    */
   private static final int BACKLOG = 500;
 
@@ -122,8 +120,7 @@ public final class MongoEvents extends MongoState {
   }
 
   /**
-   * Limits a pass to 45 seconds, so that its snapshot stays available. The server keeps a snapshot
-   * for five minutes by default, and can be configured to keep it for less.
+   * Limits a pass to 45 seconds, so that its snapshot stays available. The server keeps a snapshot for five minutes by default. The limit is well below that, because the server can be configured to keep snapshots for a shorter time.
    */
   @Override
   public Duration maxPass() {

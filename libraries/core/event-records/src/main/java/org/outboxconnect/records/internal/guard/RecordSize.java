@@ -27,8 +27,7 @@ public final class RecordSize {
   private static final int LONGEST_CHARACTER = 3;
 
   /**
-   * An upper bound for the characters in the names of the headers that the relay itself adds, such
-   * as {@code eventId}, plus the value of the header {@code createdAt}.
+   * An upper bound for the number of characters in the fixed-length parts of the headers that the relay itself adds. Those parts are the header names, such as {@code eventId}, and the value of the header {@code createdAt}.
    */
   private static final int FIXED = 64;
 
