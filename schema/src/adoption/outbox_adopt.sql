@@ -21,9 +21,9 @@
 -- 3. "drain" moves events from the queue to the outbox.
 -- 4. "finish" empties the queue, and makes the trigger write directly to the outbox.
 --
--- A first adoption locks the table against writers three times: in the rehearsal, in "start" and in "finish". A later call
--- that only changes the mapping runs only the step "finish". Such a call does not commit, so it can be part of a
--- migration's transaction.
+-- A first adoption locks the table against writers three times: in the rehearsal, in "start" and in "finish". The procedure
+-- can be called again for a table that is already adopted, to change the mapping. It then runs only the step "finish". Such
+-- a call does not commit, so it can be part of a migration's transaction.
 --
 -- PostgreSQL does not allow a procedure that commits to have a SET clause. This procedure therefore cannot set its own
 -- search_path, and leaves the work to functions that can.
@@ -83,21 +83,23 @@ $function$;
 COMMENT ON PROCEDURE outbox_adopt(regclass, text, text, jsonb, text[], text, text, boolean, regclass, integer, interval, interval, text, text, boolean, boolean, boolean) IS
   'Forwards the inserts of an existing table to an outbox, starting with its waiting rows. It inspects the table and rehearses first, and refuses with a question where the table leaves doubt; dry_run stops after that. waiting is an SQL condition for the rows to send, and order_by lists the columns that order existing rows. send_updates says whether an update of a waiting row is an event. send_early accepts that scheduled rows are sent at once. aggregate_type and event_type are constants for a table without such columns. publication_name defaults to the table''s only publication. The waiting rows and sample_rows others must be valid events. Writers wait at most max_pause behind each attempt to lock the table, and each of the three locks is retried for `timeout`. The caller must also be a member of the table''s owner. It commits, so CALL it outside a transaction block. Call it again to resume, or to change the mapping; omitted arguments keep their values. Several tables can share an outbox.';
 
--- Rehearses an adoption for outbox_adopt, to find what would fail later, and rolls its changes back. To roll back a block
--- of statements, the function raises and catches the private SQLSTATE OB001. It returns the adoption's settings, because
--- step 3 below can change them.
+-- Rehearses an adoption for outbox_adopt, to find what would fail later. The function rolls its changes back: at the end of
+-- a block of statements, it raises and catches the private SQLSTATE OB001. It returns the adoption's settings, because item
+-- 3 below can change them.
 --
 -- 1. The function checks that up to sample_rows existing rows are valid events. It takes these rows from the last pages of
 --    the table, because those pages usually hold the newest rows.
 -- 2. It checks that the events which the previous relay has not published are valid, and warns if their order is uncertain.
 -- 3. Unless the forwarding triggers are already active, it tests them by inserting a trial row. If marking the trial row
---    fails, the function turns marking off in the settings. Forwarded rows will then still look unpublished. They would
---    therefore stay in a unique index on the unpublished rows, and could conflict with later inserts. So after turning
---    marking off, the function checks the table's unique indexes again.
--- 4. It reports in a notice how many rows will be sent and skipped.
+--    fails, the function turns marking off in the settings.
+-- 4. If it has turned marking off, it checks the table's unique indexes again. Without marking, a forwarded row still looks
+--    unpublished. If the table has a unique index on its unpublished rows, the row stays in that index, and could conflict
+--    with a later insert.
+-- 5. It reports in a notice how many rows will be sent and skipped.
 --
--- If the adoption has already finished, only step 1 runs. If it has reached the step "drain" of outbox_adopt (the state
--- "draining"), this function does nothing, because the unpublished events have already been checked and queued.
+-- If the adoption has already finished, only item 1 runs. If an unfinished adoption has reached the step "drain" of
+-- outbox_adopt (the state "draining"), this function does nothing, because the unpublished events have already been checked
+-- and queued.
 CREATE FUNCTION outbox_try_adoption(INOUT adoption outbox_adoptions, sample_rows integer, max_pause interval, timeout interval)
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -157,16 +159,22 @@ $function$;
 COMMENT ON FUNCTION outbox_try_adoption(outbox_adoptions, integer, interval, interval) IS
   'Private: rehearses an adoption, reports what it will do, and changes nothing.';
 
--- Warns if the order of the waiting rows is uncertain. outbox_try_adoption calls it. If rows of one aggregate have equal
--- values in the ordering columns, only PostgreSQL's system columns can show which row was inserted first. The function
--- warns in the three cases in which the system columns are not reliable:
+-- Warns if the order of the waiting rows is uncertain. outbox_try_adoption calls this function. If rows of one aggregate
+-- have equal values in the columns by which the adoption orders them, only PostgreSQL's system columns can show which row
+-- was inserted first:
 --
--- - The rows differ in xmin, the ID of the transaction that wrote the row. A committed update changes xmin, so xmin alone
---   does not prove the order of the inserts.
--- - A row has xmax set, and the order by cmin differs from the order by address (ctid). cmin numbers the statements of a
---   transaction. An update that was rolled back overwrites cmin and sets xmax, so the cmin of such a row may be wrong.
--- - The rows come from one statement, and either lie on different pages or belong to a clustered table. Only their
---   addresses order such rows. However, PostgreSQL can put a small row on an earlier page, and CLUSTER moves all rows.
+-- - xmin is the ID of the transaction that wrote the row.
+-- - cmin is the number of the statement within that transaction.
+-- - ctid is the row's address in the table.
+--
+-- The function warns in the three cases in which these columns are not reliable:
+--
+-- - The rows differ in xmin. A committed update changes xmin, so xmin alone does not prove the order of the inserts.
+-- - The order by cmin differs from the order by address, and one of the rows has its system column xmax set. An update that
+--   was rolled back sets xmax and overwrites cmin, so that row's cmin may be wrong.
+-- - The rows come from one statement, and either lie on different pages or belong to a clustered table. The rows of one
+--   statement have the same xmin and cmin, so only their addresses can order them. However, PostgreSQL can put a small row
+--   on an earlier page, and CLUSTER moves all rows.
 CREATE FUNCTION outbox_adoption_warn_order(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,18 +1,21 @@
 -- Stores the settings of an adoption (see outbox_adopt), and creates the triggers on the adopted table.
--- outbox_adoption_step calls it, and outbox_adoption_trial calls it for a rehearsal that is rolled back.
+-- outbox_adoption_step calls this function. outbox_adoption_trial also calls it, for a rehearsal that is rolled back.
 --
--- 1. The function grants outbox_owner the privilege USAGE on the schemas of some column types. The trigger function runs as
---    that role, and evaluates adoption.waiting, the user's condition for the rows to send. That condition can name the type
---    of a column, such as an enum.
+-- 1. The function grants outbox_owner the privilege USAGE on the schemas of some column types. The reason is
+--    adoption.waiting, the user's condition for the rows to send. That condition can name the type of a column, such as an
+--    enum, and the trigger function evaluates the condition as outbox_owner.
 -- 2. It stores the settings in outbox_adoptions, and generates the trigger function.
 -- 3. If the table is partitioned, it grants the table's owner EXECUTE on the trigger function. The owner needs that
 --    privilege to create a partition, because creating a partition also creates the partition's triggers.
 -- 4. It creates the trigger outbox_forward, which forwards the table's inserts to the outbox. The trigger's argument names
---    the outbox, so that a polling relay can find out which outbox to read. The trigger has no column list and no WHEN
---    clause, because either would prevent ALTER COLUMN TYPE on the table.
--- 5. If the adoption marks forwarded rows as published, it creates the trigger outbox_forward_mark for that purpose. If the
---    table is later adopted again without marking, this trigger stays and does nothing. The function does not drop it,
---    because that would have to wait for the table's readers as well as its writers.
+--    the outbox. A polling relay that is configured with the adopted table's name looks up that argument to find the outbox
+--    to read. The trigger has no column list and no WHEN clause, because either would prevent ALTER COLUMN TYPE on the
+--    table.
+-- 5. An adoption can "mark" each forwarded row, which means that it sets the column in which the table records that a row
+--    is published. For such an adoption, the function also creates the trigger outbox_forward_mark.
+--
+-- If the table is later adopted again without marking, outbox_forward_mark stays and does nothing. The function does not
+-- drop that trigger, because DROP TRIGGER would have to wait for the table's readers as well as its writers.
 CREATE FUNCTION outbox_save_adoption(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

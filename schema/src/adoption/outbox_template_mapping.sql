@@ -3,15 +3,15 @@
 -- cannot make it fail.
 --
 -- The argument is_update is an SQL condition. It is true for a row that stems from an UPDATE of the adopted table instead
--- of an INSERT. The event's ID is always a UUID, and the first of these cases that applies decides which:
+-- of an INSERT. The event's ID is always a UUID. The first of these rules that applies determines that UUID:
 -- - If is_update is true, the event gets a newly generated UUID.
 -- - If the row's own ID is a UUID, the event gets that ID.
 -- - Otherwise outbox_event_id derives a UUID from the row's ID. If adoption.is_salted is true, that UUID also depends on
 --   the row's contents, so that a new row which reuses an ID gets a different UUID.
 --
 -- If is_update is true, or if the ID column does not have the type uuid, the event's ID can differ from the row's. In both
--- cases, the list keeps the row's own ID in the event's headers as __outbox.id. The relays send that value as the Kafka
--- header "id".
+-- cases, the select list keeps the row's own ID in the event's headers as __outbox.id. The relays send that value as the
+-- Kafka header "id".
 CREATE FUNCTION outbox_template_mapping(adoption outbox_adoptions, is_update text DEFAULT 'false') RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -47,8 +47,9 @@ COMMENT ON FUNCTION outbox_template_mapping(outbox_adoptions, text) IS
   'Private: the event of a row. Where the condition is_update holds, it gets a new UUID.';
 
 -- Converts the ID of a row of an adopted table to a UUID, for the select list of outbox_template_mapping. An ID that is a
--- UUID stays as it is. Any other ID is hashed together with "namespace" to a version 8 UUID, so the same arguments always
--- give the same UUID. The namespace is based on the adoption's ID, so equal IDs in two tables give different UUIDs.
+-- UUID stays as it is. Any other ID is hashed together with the argument "namespace", and the hash is formatted as a
+-- version 8 UUID. The same arguments thus always give the same UUID. The namespace is based on the adoption's ID, so equal
+-- IDs in two tables give different UUIDs.
 CREATE FUNCTION outbox_event_id(namespace uuid, id text) RETURNS uuid
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

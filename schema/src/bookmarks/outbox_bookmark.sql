@@ -1,8 +1,8 @@
--- Reads a bookmark, which is the stored point at which a repeated scan can start (see the table outbox_bookmarks). The
--- functions that run such scans call this function. of_subject names the kind of scan, and of_scope names the outbox, shard
--- or slot.
+-- Reads a bookmark. Some functions repeatedly scan a table for its first live row. A bookmark is a stored point, such as an
+-- LSN, at which such a scan can start. The scan then need not step over the dead index entries before that point (see the
+-- table outbox_bookmarks). of_subject names the kind of scan, and of_scope names the outbox, shard or slot.
 --
--- A scan that starts at the bookmark would miss rows that were later added before that point. Each bookmark is therefore
+-- If rows are later added before the bookmark, a scan that starts at the bookmark misses them. Each bookmark is therefore
 -- stored with a "basis", which is a value that changes whenever such rows may have been added. The caller computes the
 -- current value, and passes it as current_basis.
 --
@@ -10,9 +10,9 @@
 -- expired, was stored with a different basis, or was stored before the server's last start. The result is also NULL on a
 -- standby, because outbox_bookmarks is an unlogged table, which a standby cannot read.
 --
--- to_maintain is true if the caller is the relay that maintains the bookmark. A bookmark expires after 10 minutes for that
--- relay, which then scans from the beginning and renews the bookmark. For other readers, the bookmark expires only after 15
--- minutes, so the relay renews it before they would have to scan from the beginning too.
+-- to_maintain is true if the caller is the relay that maintains the bookmark. For that relay, a bookmark expires after 10
+-- minutes. The relay then scans from the beginning, and renews the bookmark. For other callers, a bookmark expires after 15
+-- minutes. The extra 5 minutes let the relay renew the bookmark before those callers have to scan from the beginning too.
 CREATE FUNCTION outbox_bookmark(of_subject text, of_scope text, current_basis text, to_maintain boolean) RETURNS numeric
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off

@@ -1,15 +1,18 @@
--- Lists the undelivered events of an outbox in order, without their payloads and headers. outboxctl calls it to show
--- events, and to select the events to correct or discard. The list has two parts.
+-- Lists the undelivered events of an outbox in order, without their payloads and headers. outboxctl calls this function to
+-- show events, and to select the events to correct or discard. The list has two parts.
 --
 -- The first part is the events in outbox_held, where the CDC relay keeps the events that it cannot send yet. Each of these
--- events has a sequence number in the column "place". After a restart of the relay, the slot sends ("repeats") the event
--- again, and the event gets a new sequence number. The list therefore identifies the event by its ID together with its LSN
--- instead. A fallback row has no LSN, so its LSN is returned as 0.
+-- events has a sequence number in the column "place", but that number is not stable. When the slot sends ("repeats") an
+-- event again after a restart of the relay, the event gets a new number. The list therefore identifies an event by its ID
+-- together with its LSN. A fallback row has no LSN, so its LSN is returned as 0.
 --
--- The second part is the rows of the outbox table that the polling relay has yet to send. Their LSN is returned as -1.
--- Under CDC, a row whose published_at is NULL may already have been sent. The function therefore lists an unpublished row
--- only if the row is parked or the outbox is polled. An outbox whose relay is "unknown" counts as polled if the polling
--- relay's table of parked events has any row.
+-- The second part is the rows of the outbox table that the polling relay has yet to send. Their LSN is returned as -1. A
+-- row whose published_at is NULL does not always belong in this part, because a CDC relay may already have sent the row.
+-- The function therefore lists such a row only in these cases:
+-- - The row is parked.
+-- - The registry says that the outbox's relay is "polling".
+-- - The registry says that the relay is "unknown", and the polling relay's table of parked events has any row, which
+--   suggests that the outbox is polled.
 --
 -- An operator can change the aggregate type of a parked row with outbox_correct. The stored reason for parking then refers
 -- to the old type, so the second part shows "corrected" in place of that reason.

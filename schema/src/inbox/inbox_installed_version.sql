@@ -1,12 +1,13 @@
 -- Returns the number of the last inbox migration that was applied to this schema. scripts/migration sets the number in the
--- body. Roles that may not call this function read the number from its source text in pg_proc, so the SELECT line must keep
--- its form, including the comment at its end.
+-- body. A role that lacks the privilege to call this function reads the number from the function's source text in pg_proc.
+-- The SELECT line must therefore keep its form, including the comment at its end.
 --
 -- The second comment in the body makes it possible to install the inbox again after an incomplete uninstall:
 -- 1. The uninstall command of release 0.6.0 and earlier does not know this function, and leaves it behind.
 -- 2. A later installation runs migration V8, which creates this function. V8 therefore has to drop the leftover first.
--- 3. V8 drops the leftover only if its source contains the SELECT line of version 8. In later versions, the SELECT line has
---    a different number. The second comment quotes the line of version 8, so that V8 recognizes those versions too.
+-- 3. V8 recognizes the leftover by searching its source for the SELECT line with the number 8.
+-- 4. If the leftover comes from a migration after V8, its SELECT line has a higher number. The second comment quotes the
+--    line with the number 8, so that V8 recognizes such a leftover too.
 CREATE FUNCTION inbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

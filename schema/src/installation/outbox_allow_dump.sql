@@ -1,8 +1,9 @@
 -- Grants SELECT on a new table and its sequences to the roles that back up the installation, so that their pg_dump keeps
--- working. Migrations call it, as do the functions that create an outbox, a partition or a table of parked events.
+-- working. Migrations call this function, as do the functions that create an outbox, a partition or a table of parked
+-- events.
 --
--- ALTER DEFAULT PRIVILEGES for the installation's owner would not achieve this. Default privileges depend on the role that
--- creates a table, and our tables are created by an administrator and only then given to their owner.
+-- ALTER DEFAULT PRIVILEGES for the installation's owner would not achieve this. A role's default privileges apply only to
+-- the tables that this role creates. But an administrator creates our tables, and only then transfers them to their owner.
 CREATE FUNCTION outbox_allow_dump(new_table regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -24,15 +25,15 @@ $function$;
 COMMENT ON FUNCTION outbox_allow_dump(regclass) IS
   'Private: lets the roles that can dump the installation read a new table and its sequences.';
 
--- Returns the roles that back up the installation. outbox_allow_dump and outbox_report_grants call it. A role counts if it
--- has been granted SELECT on the tables outbox and outbox_copies, and on the sequence outbox_separator. PUBLIC and the
--- owner do not count.
+-- Returns the roles that back up the installation. outbox_allow_dump and outbox_report_grants call this function. A role is
+-- returned if it has been granted SELECT on all three of these objects: the table outbox, the table outbox_copies and the
+-- sequence outbox_separator. PUBLIC and the owner are never returned.
 --
--- These three grants are enough to recognize such a role:
+-- There are two reasons why these grants are a sufficient test:
 --
 -- - The value of outbox_separator has no meaning, so only a dump has a reason to read that sequence.
--- - The safety copies in outbox_copies contain the payloads of every outbox. A role that may read them can therefore safely
---   be allowed to read a new outbox too.
+-- - The safety copies in outbox_copies contain the payloads of every outbox. So if a role may read outbox_copies,
+--   outbox_allow_dump can safely let that role read a new outbox too.
 CREATE FUNCTION outbox_dump_roles() RETURNS SETOF regrole
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

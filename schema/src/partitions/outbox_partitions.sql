@@ -1,8 +1,8 @@
 -- Lists the partitions of an outbox, oldest first, each with the range of created_at that it covers. It fails unless the
 -- outbox is partitioned by range of created_at. Operators call it, and so do the functions that create and drop partitions.
 --
--- The function parses the range from the text that pg_get_expr returns for the partition's bounds. If another session has
--- just dropped a partition, pg_get_expr returns NULL, and the function omits that partition.
+-- The function parses the range from the text that pg_get_expr returns for the partition's bounds. These bounds are NULL
+-- for a partition that another session has just dropped, and the function omits such a partition.
 CREATE FUNCTION outbox_partitions(
   outbox regclass, OUT partition regclass, OUT starts timestamptz, OUT ends timestamptz
 ) RETURNS SETOF record

@@ -1,18 +1,18 @@
 -- Returns the text of an SQL condition that is true if the outbox accepts a topic as an explicit topic. An explicit topic
--- is a topic that a writer names for an event. The condition tests a variable or column named "topic". It becomes part of
--- the generated write functions, and other functions use it to list or check the accepted topics.
+-- is a topic that a writer names for an event. The condition tests a variable or column named "topic". The condition
+-- becomes part of the generated write functions, and other functions use it to list or check the accepted topics.
 --
 -- Each relay lists the explicit topics that it publishes in its setting explicit.topics. That list is called the relay's
 -- "declaration", and is stored in outbox_relay_topics. A topic is accepted only if it is in the declaration of every
 -- current relay. The registry decides which relays are current:
 -- - A CDC relay is current if the registry says 'cdc' or 'switching', and the relay reads the slot of one of the outbox's
 --   shards. 'switching' means that both kinds of relay have registered.
--- - The polling relays are current if the registry says 'polling' or 'switching'. They count as one relay, which has
---   declared the topics of all their lists.
+-- - The polling relays are current if the registry says 'polling' or 'switching'. They count as one relay, whose
+--   declaration is the union of their lists.
 --
--- After a change of the relay or of the shards, no current relay has a declaration until a new relay has started. In that
--- period, the most recent declaration stays in force, so that writes continue. If there is no declaration at all, the
--- condition accepts no topic.
+-- A relay stores its declaration when it starts. So after a switch to another relay or to new shards, there is a period in
+-- which no current relay has a declaration. In that period, the last declaration that was stored stays in force, so that
+-- writes continue. If there is no declaration at all, the condition accepts no topic.
 CREATE FUNCTION outbox_topic_condition(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

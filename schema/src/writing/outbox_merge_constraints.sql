@@ -1,6 +1,6 @@
 -- Makes writes cheaper by merging the eight standard check constraints of each outbox into one constraint,
--- merged_event_rules. That constraint calls outbox_check_event, which tests the same rules faster. The installation calls
--- outbox_merge_constraints, and an outbox's owner can call it later.
+-- merged_event_rules. That constraint calls outbox_check_event, which tests the same rules faster. outbox_merge_constraints
+-- runs when the schema is installed, and an outbox's owner can call it again later.
 --
 -- Each of the eight constraints stays under its name as a placeholder, CHECK (true). outbox_check_event enforces a rule
 -- only while its placeholder exists. A user's script that drops or replaces one of these constraints by name therefore

@@ -40,7 +40,7 @@ final class Post {
           .connectTimeout(CONNECT_TIMEOUT)
           .build();
 
-  /** {@code timeout} limits the whole exchange, including the response body. */
+  /** Creates a sender. The timeout limits each whole exchange, including the response body. */
   Post(Duration timeout) {
     this.timeout = timeout;
   }
@@ -48,8 +48,7 @@ final class Post {
   /**
    * The result of one attempt.
    *
-   * @param kind whether the body was delivered, the attempt failed and can be retried, or the
-   *     webhook refused the body so that a retry cannot help
+   * @param kind how the attempt ended. {@code FAILED} means that a retry may succeed. {@code REFUSED} means that the webhook has rejected the body, so a retry cannot help
    * @param why the HTTP status code, or the class name of the exception if there is no complete
    *     response
    */
@@ -62,9 +61,7 @@ final class Post {
   }
 
   /**
-   * Posts the body to the address once. If either supplier throws an exception, this method returns
-   * a failed outcome, so that the exception does not end the calling thread, which delivers the
-   * alerts.
+   * Posts the body to the address once. If either supplier throws an exception, this method catches it and returns a failed outcome. Otherwise, the exception would end the thread that delivers the alerts.
    */
   Outcome send(Supplier<URI> address, Supplier<String> body) throws InterruptedException {
     try {

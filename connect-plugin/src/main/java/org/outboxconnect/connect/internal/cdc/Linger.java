@@ -5,28 +5,24 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delays the producer so that it sends larger requests, as its setting {@code linger.ms} would, but
- * only while a backlog drains. Without such a delay, the producer sends a few records per request,
+ * Delays the producer while a backlog drains, so that the producer sends larger requests. The effect is that of the producer's setting {@code linger.ms}, but it is limited to backlogs. Without such a delay, the producer sends a few records per request,
  * which triples the broker's CPU time per event.
  *
  * <p>When the broker answers a request, the producer's thread reports each record of that request
  * by calling the task's {@code commitRecord}. The thread sends its next request only after those
- * calls have returned. This class waits inside {@code commitRecord}, so that more records collect
- * for the next request. The producer is never delayed if enough records to fill a request are
+ * calls have returned. This class makes that thread wait inside {@code commitRecord}, so that more records accumulate for the next request. The producer is never delayed if enough records to fill a request are
  * already waiting for it.
  */
 final class Linger {
 
-  /** Consecutive polls that each return at least this many records count as a backlog. */
+  /** The number of records from which a poll counts as busy. This class assumes a backlog once consecutive busy polls have returned {@link #RECORDS} records in total. */
   static final int BUSY_POLL = 64;
 
   /** The number of records that roughly fills one request of the default maximum size. */
   static final int RECORDS = 1_500;
 
   /**
-   * A poll that returns at least this many records counts as large. During a delay, the producer's
-   * thread waits for the records of the task's next poll. After a large poll, a slow machine needs
-   * more time to complete the next one, so the delay may then last longer.
+   * The number of records from which a poll counts as large. While the producer's thread is delayed, it waits for the records of the task's next poll. After a large poll, a slow machine needs more time to complete that next poll. The maximum delay is therefore multiplied by {@link #WAITS_AFTER_LARGE_POLL} after a large poll.
    */
   private static final int LARGE_POLL = 256;
 

@@ -28,10 +28,9 @@ import org.outboxconnect.mongodb.internal.MongoEvents;
 import org.outboxconnect.mongodb.internal.MongoStore;
 
 /**
- * Appends events inside the caller's MongoDB transaction: they are published if, and only if, it
- * commits. Thread-safe.
+ * Appends events inside the caller's MongoDB transaction. The events are published if, and only if, that transaction commits. This class is thread-safe.
  *
- * <p>Each aggregate has a counter document, which numbers its events. Two concurrent transactions
+ * <p>Each aggregate has a counter document, which supplies the sequence numbers of the aggregate's events. Two concurrent transactions
  * that append to the same aggregate conflict on that document, and {@link
  * ClientSession#withTransaction} runs one of them again.
  */
@@ -92,8 +91,9 @@ public final class MongoOutbox {
   /**
    * Stores how long published events are kept. Within a minute, each relay begins to use this
    * retention for the events that it publishes. If {@code retentionDays} in a relay's URL gives a
-   * longer retention, that relay uses the longer one. To change the stored value, the caller needs
-   * the same privileges as a relay on the outbox's state collection, such as {@code outbox_state}.
+   * longer retention, that relay uses the longer one.
+   *
+   * <p>The value is stored in the outbox's state collection, such as {@code outbox_state}. To change the value, the caller needs the privileges that a relay needs on that collection.
    *
    * @param retention how long to keep published events; null leaves the choice to the relays, whose
    *     default is seven days

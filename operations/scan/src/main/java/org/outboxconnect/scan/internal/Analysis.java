@@ -40,8 +40,7 @@ public final class Analysis {
 
   private enum Effect {
     /**
-     * The code sends a message to a broker. This effect applies even if the send was already
-     * reported as a dual write, or belongs to a hand-written relay.
+     * The code sends a message to a broker. The code has this effect even if the send has already been reported as a dual write, or is part of the program's own outbox relay.
      */
     SENDS,
     WRITES,
@@ -56,10 +55,7 @@ public final class Analysis {
    * The effects of a routine or call that are passed on to its callers.
    *
    * @param publishes the published messages that have not yet been reported as part of a dual write
-   * @param notices the calls about which the report warns, because they would behave differently if
-   *     the program sent its messages through the outbox. These calls either send a message in an
-   *     exception handler, or attach a callback to a send. A call is included only if it would run
-   *     in a caller's transaction.
+   * @param notices the calls that would behave differently if the program sent its messages through the outbox. Such a call either sends a message in an exception handler, or attaches a callback to a send. A call is included only if it would run in a caller's transaction. The scanner's report warns about these calls.
    */
   private record Effects(Set<Effect> kinds, Set<Publish> publishes, Set<Place> notices) {
     Effects() {
@@ -121,9 +117,7 @@ public final class Analysis {
     if (Apis.isQuery(call) && !effects.kinds.contains(Effect.WRITES)) {
       effects.kinds.remove(Effect.MAY_CHANGE);
     }
-    // Detect a call to a broker client whose only implementations in the scanned code are
-    // stand-ins, such as a NullProducer. Such a call can still be a send, because the library's
-    // real client may be used at run time.
+    // The scanned code may implement a library's broker client only with stand-ins that send nothing, such as a NullProducer. A call to that client can still be a send, because the library's real implementation may be used at run time.
     boolean onlyStandIns =
         Apis.isBroker(call)
             && !program.types().declares(call.type())
@@ -191,8 +185,7 @@ public final class Analysis {
   }
 
   /**
-   * Adds to a message what the call at {@code place} reveals about it. The called routine publishes
-   * the message, and the message can depend on a parameter of that routine in two ways:
+   * Completes the description of a message, using the arguments of the call at {@code place}. The called routine publishes the message. The message can depend on a parameter of that routine in two ways:
    *
    * <ul>
    *   <li>The parameter is the message's topic. This method then takes the topic from the call's
@@ -241,11 +234,7 @@ public final class Analysis {
           }
         });
     if (!routine.events.isEmpty() && routine.scope.isDetached() && effects.publishes.isEmpty()) {
-      // This routine is a listener that runs outside the transaction that raised its event. Its
-      // send may already have been reported, together with a write of the listener itself. Fixing
-      // that dual write is not enough: if the program crashes after the raising transaction has
-      // committed but before the listener runs, the message is still lost. So also pass the send on
-      // to the routines that raise the event.
+      // This routine is a listener that runs outside the transaction that raised its event. If the listener both sends a message and writes to the database, that dual write has already been reported. But fixing it is not enough. Suppose that the transaction that raised the event commits, and the program crashes before the listener runs. The message is then still lost. So also count the send as a send of the routines that raise the event.
       callsWith(Effect.SENDS, calls).stream()
           .findFirst()
           .ifPresent(
@@ -257,8 +246,7 @@ public final class Analysis {
   }
 
   /**
-   * Reports a dual write if the routine that publishes the message also changes data. If it does
-   * not, returns the message, so that the routine's callers are checked next.
+   * Reports a dual write if the routine that publishes the message also changes data. Otherwise, this method returns the message, so that the routine's callers are checked next.
    */
   private Optional<Publish> pass(
       Place place, Publish inner, List<Call> writes, List<Call> changes) {

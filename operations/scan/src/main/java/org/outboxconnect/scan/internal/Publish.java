@@ -19,17 +19,12 @@ import org.outboxconnect.scan.internal.Routine.Scope;
  *
  * @param scope when the message is sent, as seen from the current routine, for example after the
  *     commit
- * @param origin the call that sends the message from the listener of an in-process event, or from a
- *     callback that runs after the commit or on another thread; null if no such listener or
- *     callback is involved
- * @param event the type of in-process event that the listener takes; empty if it takes any type
+ * @param origin the call that sends the message, if that call is in the listener of an in-process event, or in a callback that runs after the commit or on another thread; otherwise null
+ * @param event the type of in-process event that the sending listener takes; empty if the listener takes any type
  * @param topic the topic's name, in the format of {@link Argument#text()}. It is known only if the
  *     message is sent with a Spring class such as {@code KafkaTemplate}.
- * @param parameter the index of the current routine's parameter that holds the in-process event.
- *     For a message that is sent without such an event, it is the index of the parameter that holds
- *     the topic. It is -1 if there is no such parameter.
- * @param withChange whether the code that sends the message can, in the same run, also make a call
- *     that may change data, such as a call to a setter of an ORM entity
+ * @param parameter the index of a parameter of the current routine on which the message depends, or -1 if there is none. If a listener sends the message, that parameter holds the in-process event. Otherwise, it holds the topic.
+ * @param withChange whether one execution of the code can both send the message and make a call that may change data. An example of such a call is a setter of an ORM entity.
  */
 record Publish(
     Kind kind,
@@ -82,10 +77,7 @@ record Publish(
   }
 
   /**
-   * Returns this message as seen from a routine that raises the in-process event, either directly
-   * or through the routines that it calls. When the analysis moves from the listener to the routine
-   * that raises the event, this method resets {@code withChange}. The listener's data changes
-   * therefore do not count as changes of the raising routine.
+   * Returns this message as seen from a routine that raises the in-process event, either directly or through the routines that it calls. The listener's data changes must not count as changes of the raising routine. So when the analysis moves from the listener to the raising routine, this method sets {@code withChange} to false.
    */
   Publish raised(Kind how, String type, int holder) {
     return new Publish(how, scope, origin, type, topic, holder, kind != Kind.SEND && withChange);

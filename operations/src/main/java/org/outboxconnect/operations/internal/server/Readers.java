@@ -11,18 +11,17 @@ import org.outboxconnect.internal.url.DatabaseUrl;
 import org.outboxconnect.operations.internal.cli.Context;
 
 /**
- * The connectors that may relay an outbox. Services that share a Connect cluster often use the same
+ * The connectors that might be the relay of an outbox. Services that share a Connect cluster often use the same
  * slot and table names, so a connector with matching names can belong to another database. A
  * command may therefore change only the connectors that are confirmed to read this database.
  *
- * @param confirmed the connectors whose settings name this database literally, or that {@code
- *     --connector} names
+ * @param confirmed the connectors that are known to read this database. Either a connector's settings contain exactly this database's host, port and name, or the user has named the connector with {@code --connector}
  * @param unconfirmed the connectors whose settings could refer to this outbox, but also to an
  *     outbox in another database
  */
 public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
 
-  /** Finds the connectors that may relay an outbox. Without {@code --connect}, it finds none. */
+  /** Finds the connectors that might relay an outbox. Without {@code --connect}, it finds none. */
   public static Readers of(Context context, Outbox outbox) {
     return of(
         context,
@@ -32,10 +31,9 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
   }
 
   /**
-   * Selects those of the given connectors that may relay an outbox.
+   * Selects those of the given connectors that might relay an outbox.
    *
-   * @param hasWorkerAddress tests whether a connector uses the address under which the Connect
-   *     workers reach this database, which can differ from the address in {@code --url}
+   * @param hasWorkerAddress tests whether a connector uses the address under which the Connect workers reach this database. That address can differ from the one in {@code --url}
    */
   public static Readers of(
       Context context, Outbox outbox, List<Connector> all, Predicate<Connector> hasWorkerAddress) {
@@ -69,8 +67,9 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
   }
 
   /**
-   * Whether the outbox is the default table in the schema {@code outbox_connect}, and the database
-   * has no other installation. Suppose that a polling connector is configured with the unqualified
+   * Whether the outbox is the default table in the schema {@code outbox_connect}, and no other schema of the database has an installation of Outbox Connect.
+ *
+ * <p>Suppose that a polling connector is configured with the unqualified
    * table name {@code outbox}. If the connector finds no outbox on its search path, it looks in
    * {@code outbox_connect}. So if there is no other installation, the connector must be reading
    * this outbox.
@@ -103,11 +102,9 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
   }
 
   /**
-   * Whether it is plausible that the unconfirmed connectors are this outbox's relay. No two of
-   * those connectors may have the same slot, and the state of each connector must match the
-   * activity in the database. If the database shows that a relay is reading this outbox, the
-   * connector must be running. If it shows no such relay, the connector must not be running. A
-   * paused connector matches in both cases.
+   * Whether it is plausible that the unconfirmed connectors are this outbox's relay. That is the case if no two of those connectors have the same slot, and the state of each connector matches the activity in the database.
+ *
+ * <p>A running connector matches if the database shows that a relay is reading this outbox. A paused connector always matches. A connector in any other state matches if the database shows no such relay.
    */
   public boolean agreesWith(PostgresDatabase database, Outbox outbox) throws SQLException {
     Set<String> slots = new HashSet<>();

@@ -22,9 +22,7 @@ import org.outboxconnect.postgresql.internal.replication.PgOutput;
  * the same rules as the connector, which are in {@link OutboxChanges}.
  *
  * <p>If it is unclear whether a message is an event, the message is stored. The connector makes the
- * decision later, when it reads the spilled message. For example, the inserts into a backup of an
- * outbox table are stored, because someone could register that table as an outbox before the
- * connector reads them.
+ * decision later, when it reads the spilled message. For example, suppose that someone copies an outbox's rows into a backup table with the same columns. The spill stores those inserts, because the backup table could be registered as an outbox before the connector reads them.
  */
 final class Changes {
 
@@ -45,8 +43,7 @@ final class Changes {
    * registered outbox.
    *
    * <p>The WAL records both the OID and the name of a table, and the query looks up both in the
-   * registry. The OID alone is not enough: the connector recognizes an outbox by name, and by the
-   * time of this query, the recorded name may belong to a table with a different OID.
+   * registry. The OID alone is not enough, because the connector recognizes an outbox by name. Suppose that an outbox table was replaced by another table of the same name after an insert. The OID in the WAL is then not in the registry, but the connector still treats the insert as an event.
    */
   private static final String OF_TABLE =
       """
@@ -57,10 +54,9 @@ final class Changes {
       """;
 
   /**
-   * Returns the OID of the outbox that the prefix of a logical decoding message names. The result
-   * is 0 if that outbox is not registered, and -1 if this slot's connector drops messages with that
-   * prefix. The result -1 is needed because every slot receives all logical decoding messages of
-   * the database, including those that are not meant for its connector.
+   * Returns the OID of the outbox that the prefix of a logical decoding message names. The result is 0 if that outbox is not registered.
+ *
+ * <p>Every slot receives all logical decoding messages of the database, and the slot's connector drops those that are not meant for it. For the prefix of such a message, the result is -1.
    */
   private static final String OF_PREFIX =
       """

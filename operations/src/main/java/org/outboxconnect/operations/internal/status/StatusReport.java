@@ -29,9 +29,7 @@ final class StatusReport {
   private static final String DELAYED = FindingKind.OLDEST_UNPUBLISHED_TOO_OLD.rule();
 
   /**
-   * The database schema of the installation whose findings are currently being added. Each finding
-   * is stored with the value that this field has at that moment. If the finding's hint suggests a
-   * command, the report adds the stored schema to that command. The field is null if the commands
+   * The database schema that the findings being added are about. A database can have Outbox Connect installed in several schemas, so a suggested command may have to name the schema. Each finding is stored with the current value of this field. If the finding's hint suggests a command, the report adds the stored schema to that command. The field is null if the commands
    * need no schema.
    */
   @Nullable String schema;
@@ -76,8 +74,7 @@ final class StatusReport {
    * only information, and does not count as a finding.
    *
    * @param estimated the columns of {@link OutboxRow} that are estimates
-   * @param unfinishedCheck the code of a problem, such as {@code rows_missed}, whose check has not
-   *     finished because of the backlog. The outbox may or may not have that problem
+   * @param unfinishedCheck a problem code, such as {@code rows_missed}. The backlog has kept the check for that problem from finishing, so it is unknown whether the outbox has the problem
    */
   record BacklogRow(String outbox, List<String> estimated, @Nullable String unfinishedCheck) {}
 
@@ -174,12 +171,9 @@ final class StatusReport {
   }
 
   /**
-   * Adds the problems that the monitor's rules find and that this command has not found itself.
-   * They are reported as advice instead of findings, so that the exit code stays compatible with
-   * earlier releases.
+   * Adds the problems that the monitor's rules detect, except those that this command has already found itself. The added problems are advice instead of findings, so that the exit code stays compatible with earlier releases.
    *
-   * @param hasOwnDelayLimit whether the user has given {@code --max-delay}. If so, the monitor's
-   *     findings about delay are left out, because that option replaces the monitor's threshold
+   * @param hasOwnDelayLimit whether the user has given {@code --max-delay}. That option replaces the monitor's threshold, so the delays that the monitor's rules report are then left out
    */
   void addAdvice(MonitorView monitor, boolean hasOwnDelayLimit) {
     monitor.beyond(outboxes.stream().map(OutboxRow::outbox).toList(), reported).stream()

@@ -49,14 +49,12 @@ public final class Heartbeats {
    * cannot track each acknowledgment, as with {@code transaction.boundary=interval}.
    */
   public void stored(Position offset) {
-    // Use the time just before the offset's transaction committed, because Kafka may have only some
-    // of that transaction's records.
+    // The offset can lie in the middle of a database transaction, so Kafka may have only some of that transaction's records. Therefore use the time just before the transaction's commit.
     storedMicros.set(offset.commitMicros() - 1);
   }
 
   /**
-   * Whether a heartbeat is due. A heartbeat is due before the interval has ended if the
-   * acknowledged time has advanced by more than three intervals since the last heartbeat. That
+   * Whether a heartbeat is due. Normally, one is due when the interval has ended. One is also due early if the acknowledged time has advanced by more than three intervals since the last heartbeat. That
    * happens when the relay catches up after a restart, and the early heartbeat shows the progress
    * in the status sooner.
    */
@@ -65,8 +63,7 @@ public final class Heartbeats {
       acknowledgedMicros = inFlight.removeFirst().commitMicros;
     }
     // If Connect has stored an offset since the last call, its time becomes the acknowledged time.
-    // Do not take the maximum of the two times, because the database server's clock can be set
-    // back.
+    // That holds even if the offset's time is the earlier one. The database server's clock can be set back, so a newer offset can have an earlier time.
     long stored = storedMicros.getAndSet(0);
     acknowledgedMicros = stored > 0 ? stored : acknowledgedMicros;
     return ticker.nanos() - nextNanos >= 0

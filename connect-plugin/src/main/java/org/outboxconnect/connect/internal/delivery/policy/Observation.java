@@ -8,6 +8,8 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 /**
  * What a task has seen of its worker, its producer and Kafka. The {@link Policy} decides how the
  * task reacts to each observation.
+ *
+ * <p>A record is <i>in flight</i> if the task has handed it to Connect, and Kafka has not acknowledged it yet.
  */
 public sealed interface Observation {
 
@@ -28,11 +30,9 @@ public sealed interface Observation {
    * The task is waiting for Kafka: the oldest record in flight has reached the producer, and Kafka
    * has not acknowledged that record.
    *
-   * @param steadySeconds for how long Kafka has been reachable, and has reported the same state of
-   *     the topics
+   * @param steadySeconds for how long Kafka has been reachable without reporting any change in the state of the topics
    * @param topics the topics with records in flight
-   * @param awaitedTopic the topic to which the task's thread is trying to send, if that send is
-   *     blocked because the topic is missing; otherwise null
+   * @param awaitedTopic the missing topic for which the task's thread is waiting inside a send; null if the thread is not waiting for a missing topic
    */
   record Stall(
       Event oldest,
@@ -46,9 +46,8 @@ public sealed interface Observation {
   /**
    * The state of the task's producer during a {@link Stall}.
    *
-   * @param splits how many batches the producer has split during the stall because they were too
-   *     large; NaN if the producer's metrics are missing
-   * @param lendsLogin whether the task can ask Kafka about topics with the producer's credentials
+   * @param splits how many oversized batches the producer has split during the stall; NaN if the producer's metrics are missing
+   * @param lendsLogin whether the task can use the producer's credentials to ask Kafka about topics
    */
   record Producer(
       double splits, boolean isTransactional, boolean lendsLogin, long deliveryTimeoutMillis) {}
@@ -56,12 +55,9 @@ public sealed interface Observation {
   /**
    * The state of a topic that has records in flight during a {@link Stall}.
    *
-   * @param fewestInSync the lowest number of in-sync replicas among the partitions that have a
-   *     replica out of sync; 0 if all replicas are in sync. The number is needed only if the task
-   *     cannot read the topic's {@code min.insync.replicas}. If the task can read that setting, the
-   *     number is always 0, and {@code access} says whether enough replicas are in sync
+   * @param fewestInSync the lowest number of in-sync replicas among the partitions that have a replica out of sync. It is 0 if all replicas are in sync. It is also 0 if the task can read the topic's {@code min.insync.replicas}, because {@code access} then already says whether enough replicas are in sync
    * @param hasExisted whether this task has seen the topic exist
-   * @param hasLostPartitions whether the topic has fewer partitions than this task has seen before
+   * @param hasLostPartitions whether the topic's number of partitions is lower than a number that this task has seen earlier
    * @param mayRefuseBatch false if the topic is known to accept the producer's largest batch
    */
   record TopicInFlight(
@@ -82,8 +78,7 @@ public sealed interface Observation {
   record Waiting(long bytes, long seconds, boolean isAnyForUnavailablePartition) {}
 
   /**
-   * The polling relay is about to send an event that may be a <i>suspect</i>. A suspect is an event
-   * at which an earlier task has failed; see {@link Suspects}.
+   * The polling relay is about to send an event that may be a <i>suspect</i>. A suspect is an event at which an earlier task has failed. The policy may delay a suspect, so that the delivery of other events first shows whether the SMTs and converters work; see {@link Suspects}.
    */
   record SuspectIsNext(Event event, long taskSeconds, Passed passed) implements Observation {}
 
@@ -91,9 +86,8 @@ public sealed interface Observation {
    * Connect has skipped an event of the polling relay, because an SMT or a converter threw an
    * exception.
    *
-   * @param inARow how many events of the same topic Connect has skipped since an event of that
-   *     topic was last delivered, or since the topic was last held
-   * @param othersPass whether an event was delivered since the previous skip
+   * @param inARow how many events of the same topic Connect has skipped in a row. The count starts again when an event of that topic is delivered, or when the relay makes all events of that topic wait
+   * @param othersPass whether any event has been delivered since Connect last skipped one
    */
   record Skipped(Diagnosis diagnosis, int inARow, boolean othersPass) implements Observation {}
 
@@ -111,28 +105,23 @@ public sealed interface Observation {
   record FailedAtHeartbeat(Diagnosis diagnosis) implements Observation {}
 
   /**
-   * An SMT has dropped an event that the task had earlier probed. To <i>probe</i> an event is to
-   * try it on a copy of the SMTs, without sending it. An SMT that drops duplicates may have
-   * recorded the event as seen during the probe. That SMT would then mistake the real send for a
-   * duplicate, so the drop may be an error.
+   * An SMT has dropped an event that the task had earlier probed. Here, to <i>probe</i> an event means to pass it through a copy of the SMTs as a test, without sending it.
+ *
+ * <p>The drop may be an error. Suppose that an SMT filters out duplicates, and has recorded the event as seen during the probe. When the task then really sends the event, that SMT mistakes it for a duplicate.
    */
   record DroppedAfterProbe(Event event) implements Observation {}
 
   /**
-   * The task has failed because Kafka has refused a record. The cause lies in the record itself,
-   * for example in its size.
+   * The task has failed because Kafka has refused a record for a fault of the record itself, such as its size.
    *
-   * @param wasAlone whether the task had sent the record alone, so that the task knows which record
-   *     Kafka has refused
+   * @param wasAlone whether the task had sent the record alone. If so, the task knows which record Kafka has refused
    */
   record RecordRefused(String topic, String cause, boolean wasAlone) implements Observation {}
 
   /**
-   * The task has failed because a topic does not exist, or because the producer may not write to
-   * it.
+   * The task has failed because a topic does not exist, or because the producer is not allowed to write to the topic.
    *
-   * @param isRecognizable whether the restarted task can tell which events go to this topic. It
-   *     cannot if an SMT may have chosen the topic
+   * @param isRecognizable whether the restarted task can tell which events go to this topic. The value is false if an SMT may have chosen the topic
    */
   record TopicRefused(String topic, Access access, boolean hasExisted, boolean isRecognizable)
       implements Observation {}
@@ -144,8 +133,7 @@ public sealed interface Observation {
   record Outage() implements Observation {}
 
   /**
-   * What has passed through this task's SMTs and converters so far. An event is the best evidence
-   * that they work, and a heartbeat is weaker evidence.
+   * The kind of record that has so far passed through this task's SMTs and converters. An event is the best evidence that the SMTs and converters work. A heartbeat is weaker evidence.
    */
   enum Passed {
     NOTHING,

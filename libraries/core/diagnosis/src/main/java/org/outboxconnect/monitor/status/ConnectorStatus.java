@@ -7,12 +7,12 @@ import org.outboxconnect.monitor.sample.Reading;
 /**
  * What Kafka Connect said about one connector.
  *
- * @param cluster name of the Connect cluster in the configuration
- * @param connector its name
+ * @param cluster the name of the Connect cluster in the monitor's configuration
+ * @param connector the connector's name
  * @param server the configured name of the database server that the connector reads
- * @param slot its slot; null for a polling connector
- * @param sample the connector's state in Kafka Connect, or the reason why it could not be read
- * @param restarts restarts of its tasks that the monitor asked for
+ * @param slot the connector's slot; null for a polling connector
+ * @param sample the connector's state in Kafka Connect, or the reason why that state could not be read
+ * @param restarts how many restarts of the connector's tasks the monitor has requested
  * @param absentAt the URL of a worker that does not list this connector; null unless the connector
  *     is known to be absent
  */
@@ -27,8 +27,7 @@ public record ConnectorStatus(
 
   /**
    * The placeholder for a connector name that is not known. The monitor can discover a cluster's
-   * connectors by itself. If that discovery has a problem, the monitor reports the problem in an
-   * additional {@code ConnectorStatus} that has this connector name.
+   * connectors by itself. If that discovery has a problem, the monitor creates an additional {@code ConnectorStatus} to report the problem, and uses this placeholder as the connector's name.
    */
   public static final String UNIDENTIFIED = "(unidentified)";
 

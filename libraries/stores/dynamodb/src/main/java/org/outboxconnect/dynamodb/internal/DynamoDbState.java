@@ -19,8 +19,7 @@ import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;
 import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
 
 /**
- * Reads and writes the state table of an outbox. That table holds the shared state, which records
- * which relay owns which buckets, and an entry for each parked event.
+ * Reads and writes the state table of an outbox. That table holds one item for each parked event, and one item for the <i>shared state</i>. The shared state records which relay owns which buckets.
  */
 abstract class DynamoDbState extends Tables implements EventCollection {
 
@@ -117,7 +116,7 @@ abstract class DynamoDbState extends Tables implements EventCollection {
     entries.forEach((name, text) -> actions.add(change(name, next.version(), text)));
     try {
       // Use a transaction even for a single item, because a transaction has an idempotency token.
-      // Without the token, the SDK's retry of a write that had succeeded would report a conflict.
+      // The SDK can retry a write that has in fact succeeded. Without the token, that retry would find the new version, and report a conflict.
       client.transactWriteItems(request -> request.transactItems(actions));
       return true;
     } catch (TransactionCanceledException e) {

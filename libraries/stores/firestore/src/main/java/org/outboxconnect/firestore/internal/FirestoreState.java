@@ -98,8 +98,9 @@ abstract class FirestoreState extends FirestoreCollections implements EventColle
   /**
    * Commits the batch together with a change of the shared state, provided that the stored state
    * still has the given {@code version}. If the state has another version, this method commits
-   * nothing and returns false. The method uses a precondition instead of a transaction, because a
-   * relay whose process hung during a transaction would keep the state's document locked.
+   * nothing and returns false.
+   *
+   * <p>The method checks for a concurrent change with a precondition on the write, instead of using a transaction. A transaction would lock the document {@code marker}, and a relay that hung during the transaction would keep that lock.
    */
   final boolean commitIfState(WriteBatch batch, long version, Map<String, Object> change) {
     DocumentSnapshot current = store.await(marker.get());
