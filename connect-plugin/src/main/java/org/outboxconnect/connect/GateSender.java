@@ -38,7 +38,11 @@ record GateSender(Delivery delivery, String table, boolean carriesBytes) impleme
   @Override
   public void add(List<Message> messages) {
     // Refuse the messages whose topic or partition cannot be written to, and queue the others.
-    // Suppose that A and B are messages of one aggregate, and that A is refused because its topic is unavailable. If this method checked the topic's state again for B, the topic could be available by then, and B would reach Kafka before A. To prevent that, the method checks each topic only once per call. For the same reason, once it has refused a message, it also refuses the later messages of that aggregate.
+    // Suppose that A and B are messages of one aggregate, and that A is refused because its topic
+    // is unavailable. If this method checked the topic's state again for B, the topic could be
+    // available by then, and B would reach Kafka before A. To prevent that, the method checks each
+    // topic only once per call. For the same reason, once it has refused a message, it also refuses
+    // the later messages of that aggregate.
     Map<String, TopicAccess> topics = new HashMap<>();
     Map<String, Refusal> refusedAggregates = new HashMap<>();
     List<SourceRecord> records = new ArrayList<>(messages.size());

@@ -43,7 +43,8 @@ public final class OutboxConverter implements Converter, Versioned {
    * <ul>
    *   <li>If an internal header marks the value as a binary payload or a tombstone, it decodes the
    *       value and removes that header.
-   *   <li>It restores the headers that the application originally gave the record, if they arrive packed into an internal header. That internal header is removed.
+   *   <li>It restores the headers that the application originally gave the record, if they arrive
+   *       packed into an internal header. That internal header is removed.
    *   <li>It activates the event's trace context on this thread, so that the producer's send
    *       continues the writer's trace.
    * </ul>

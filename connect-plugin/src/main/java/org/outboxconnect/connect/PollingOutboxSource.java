@@ -151,7 +151,9 @@ public final class PollingOutboxSource extends SourceConnector {
   }
 
   /**
-   * Returns whether any of the tasks with these indexes is not relaying. After the connector has restarted its tasks, {@link StandingRestart} uses the result to decide whether the restart has failed and must be repeated.
+   * Returns whether any of the tasks with these indexes is not relaying. After the connector has
+   * restarted its tasks, {@link StandingRestart} uses the result to decide whether the restart has
+   * failed and must be repeated.
    *
    * <p>A running task always owns the bucket whose number is the task's index. For example, if
    * nobody owns bucket 2 in the database, task 2 is not relaying. The only way to learn that a

@@ -38,7 +38,8 @@ import org.slf4j.LoggerFactory;
  * One task of {@link PollingOutboxSource}. For each database session, the task runs an {@link
  * Engine}. The engine is the polling loop, which reads events and marks them as published.
  *
- * <p>Several threads use the task, so it needs synchronization: Connect calls {@code commitRecord} on the producer's thread, and may call {@code stop} on any thread.
+ * <p>Several threads use the task, so it needs synchronization: Connect calls {@code commitRecord}
+ * on the producer's thread, and may call {@code stop} on any thread.
  */
 public final class PollingOutboxTask extends SourceTask {
 
@@ -185,7 +186,10 @@ public final class PollingOutboxTask extends SourceTask {
   }
 
   /**
-   * Handles an outbox table that is unusable, for example because it is missing. A task that has never been able to use the table fails at once. Any other task keeps retrying, and fails only when the grace period is over. The grace period gives an operator time to recreate the table and to grant its privileges, which takes several transactions.
+   * Handles an outbox table that is unusable, for example because it is missing. A task that has
+   * never been able to use the table fails at once. Any other task keeps retrying, and fails only
+   * when the grace period is over. The grace period gives an operator time to recreate the table
+   * and to grant its privileges, which takes several transactions.
    */
   private void awaitTable(StoreException cause) throws InterruptedException {
     if (!hasRelayed) {
@@ -328,7 +332,10 @@ public final class PollingOutboxTask extends SourceTask {
      * Returns the advice that ends the error message when the task fails because Kafka has refused
      * an event.
      *
-     * <p>With {@code errors.tolerance=all}, a refusal fails the task only on an exactly-once worker. On such a worker, each further attempt to send the event would cost a restart of the task. The event is therefore parked at once instead of being retried, and the advice says so. Without that setting, the advice tells the operator which settings to change.
+     * <p>With {@code errors.tolerance=all}, a refusal fails the task only on an exactly-once
+     * worker. On such a worker, each further attempt to send the event would cost a restart of the
+     * task. The event is therefore parked at once instead of being retried, and the advice says so.
+     * Without that setting, the advice tells the operator which settings to change.
      */
     @Override
     public String remedyAfterRefusal() {

@@ -37,10 +37,12 @@ import org.slf4j.LoggerFactory;
  * sent fails the task, goes to a quarantine topic, or is parked by {@code OutboxCdcSource}. Put
  * this SMT before {@code OutboxHeaders} and EventRouter, without a predicate.
  *
- * <p>This SMT, the <i>guard</i>, never modifies the record that it is given. If it lets a record pass, it returns the same object. Once configured, the guard is safe for use by many threads.
+ * <p>This SMT, the <i>guard</i>, never modifies the record that it is given. If it lets a record
+ * pass, it returns the same object. Once configured, the guard is safe for use by many threads.
  *
  * <p>Kafka treats dots and underscores in topic names as equal, so two names that differ only in
- * those characters collide. To detect a collision, the guard needs Kafka's list of topics. For the first event of each aggregate type, {@link #apply} can therefore block until that list arrives.
+ * those characters collide. To detect a collision, the guard needs Kafka's list of topics. For the
+ * first event of each aggregate type, {@link #apply} can therefore block until that list arrives.
  *
  * @param <R> the type of the records. Debezium's change events are source records.
  */
@@ -225,7 +227,8 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
    * Recognizes a heartbeat that Debezium's {@code PostgresConnector} sends after it has started
    * without a stored offset, and before it has read anything from the slot. The offset of such a
    * heartbeat points to the end of the WAL instead of the slot's position. If Connect stored that
-   * offset, the next task would start there, and skip the events in the slot. The guard prevents that by dropping the heartbeat. Connect stores no offset for a record that an SMT drops.
+   * offset, the next task would start there, and skip the events in the slot. The guard prevents
+   * that by dropping the heartbeat. Connect stores no offset for a record that an SMT drops.
    */
   private boolean isHeartbeatBeforeFirstRead(R record) {
     if (!(record instanceof SourceRecord source)
@@ -243,7 +246,10 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   /**
    * Whether the record comes from Debezium's {@code PostgresConnector}. This cannot be checked when
    * the configuration is validated, because Connect does not tell an SMT which connector it belongs
-   * to. The method therefore looks at the record's offset. An offset of {@code PostgresConnector} has the key {@code lsn_proc}, and lacks the key {@code outbox_source}. An offset of {@code OutboxCdcSource} can have {@code lsn_proc} too, but is recognized by its key {@code outbox_source}.
+   * to. The method therefore looks at the record's offset. An offset of {@code PostgresConnector}
+   * has the key {@code lsn_proc}, and lacks the key {@code outbox_source}. An offset of {@code
+   * OutboxCdcSource} can have {@code lsn_proc} too, but is recognized by its key {@code
+   * outbox_source}.
    */
   private boolean isFromPostgresConnector(R record) {
     return record instanceof SourceRecord source
@@ -263,11 +269,15 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   }
 
   /**
-   * Handles a logical decoding message that has an outbox prefix. The SMT {@code OutboxMessage} should run before the guard, and convert every message that contains an event into a row. So there are two cases:
- *
- * <p>If the message contains no event in the expected format, the message is at fault. Depending on {@code on.violation}, it is quarantined or fails the task.
- *
- * <p>If the message does contain an event, the connector's list of transforms is misconfigured. The message is not at fault, so it is never quarantined, and always fails the task.
+   * Handles a logical decoding message that has an outbox prefix. The SMT {@code OutboxMessage}
+   * should run before the guard, and convert every message that contains an event into a row. So
+   * there are two cases:
+   *
+   * <p>If the message contains no event in the expected format, the message is at fault. Depending
+   * on {@code on.violation}, it is quarantined or fails the task.
+   *
+   * <p>If the message does contain an event, the connector's list of transforms is misconfigured.
+   * The message is not at fault, so it is never quarantined, and always fails the task.
    */
   private R rejectMessage(R record, LogicalMessage message) {
     if (message.row().isPresent()) {

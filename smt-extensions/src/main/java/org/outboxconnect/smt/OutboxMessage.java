@@ -21,8 +21,10 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.internal.wal.MessageRow;
 
 /**
- * Converts a logical decoding message that holds an event into a Debezium change record. The SQL function {@code outbox_emit} writes such messages. The result is the record that Debezium would produce if the same event had been inserted into the outbox table. Put this SMT first
- * in the connector's chain of transforms.
+ * Converts a logical decoding message that holds an event into a Debezium change record. The SQL
+ * function {@code outbox_emit} writes such messages. The result is the record that Debezium would
+ * produce if the same event had been inserted into the outbox table. Put this SMT first in the
+ * connector's chain of transforms.
  *
  * <p>Any other record is returned as the same object. That includes a message whose prefix begins
  * with {@code outbox.} but whose content is not a valid event. The SMT {@code OutboxGuard} handles
@@ -108,7 +110,8 @@ public final class OutboxMessage<R extends ConnectRecord<R>>
   }
 
   /**
-   * Converts a message that holds an event into the change record of an insert. Returns any other record unchanged.
+   * Converts a message that holds an event into the change record of an insert. Returns any other
+   * record unchanged.
    *
    * @throws DataException if the connector is configured to deliver a message's content as text
    *     instead of bytes. A malformed message never causes an exception.

@@ -56,7 +56,9 @@ public final class JdbcDriver {
 
   /**
    * A failed login with an authentication plugin's token. This exception has SQLSTATE 08001 (unable
-   * to connect), which the relay treats as transient and retries. The relay judges a failure by the innermost SQLSTATE in the chain of causes. The driver's exception is therefore not attached as the cause, because its SQLSTATE would hide 08001.
+   * to connect), which the relay treats as transient and retries. The relay judges a failure by the
+   * innermost SQLSTATE in the chain of causes. The driver's exception is therefore not attached as
+   * the cause, because its SQLSTATE would hide 08001.
    */
   public static final class RejectedToken extends SQLException {
     private static final long serialVersionUID = 1L;

@@ -6,12 +6,15 @@ import java.sql.Connection;
 import java.sql.SQLException;
 
 /**
- * The database transaction in which {@link OutboxProducer} writes Kafka records to the outbox. The producer calls each method on the thread that sends the record, and does not cache the results.
+ * The database transaction in which {@link OutboxProducer} writes Kafka records to the outbox. The
+ * producer calls each method on the thread that sends the record, and does not cache the results.
  */
 public interface CurrentTransaction {
   /**
    * Returns an ID that distinguishes this transaction from the other open ones. If a Kafka record
-   * has no key, the producer derives the event's aggregate ID from the transaction's ID. Records without a key therefore belong to one aggregate, and keep their order, as long as this method returns the same value.
+   * has no key, the producer derives the event's aggregate ID from the transaction's ID. Records
+   * without a key therefore belong to one aggregate, and keep their order, as long as this method
+   * returns the same value.
    */
   String id() throws SQLException;
 
@@ -27,7 +30,9 @@ public interface CurrentTransaction {
   /**
    * Returns the implementation for JDBC. To prevent a commit after a failure, that implementation
    * closes the connection. A rollback alone would not be enough, because the application's later
-   * statements would begin a new transaction, which could commit. However, a connection that the {@link Inbox} has passed to a message handler is only rolled back, because the inbox notices the rollback.
+   * statements would begin a new transaction, which could commit. However, a connection that the
+   * {@link Inbox} has passed to a message handler is only rolled back, because the inbox notices
+   * the rollback.
    */
   static CurrentTransaction jdbc(OutboxWriter writer, ConnectionSource connections) {
     return new JdbcTransaction(

@@ -30,9 +30,12 @@ final class FunctionWrites implements PostgresWrites {
    * Calls the write function's <em>array form</em>, which is the overload that takes one array per
    * column. The SQL text is the same for any number of events, so that the driver prepares it once.
    *
-   * <p>The Vert.x client accepts an array of strings only for a parameter whose type is text[]. Every parameter is therefore cast to text[], and PostgreSQL, not the driver, converts the strings to uuid and jsonb.
+   * <p>The Vert.x client accepts an array of strings only for a parameter whose type is text[].
+   * Every parameter is therefore cast to text[], and PostgreSQL, not the driver, converts the
+   * strings to uuid and jsonb.
    *
-   * <p>The function returns the event IDs. The writer already knows them, so the statement only counts them.
+   * <p>The function returns the event IDs. The writer already knows them, so the statement only
+   * counts them.
    */
   private static final String ARRAY_FORM =
       "SELECT pg_catalog.cardinality(%s(?::text[]::uuid[], ?::text[], ?::text[], ?::text[], ?::text[], ?::text[]))";
@@ -41,7 +44,9 @@ final class FunctionWrites implements PostgresWrites {
       "SELECT %s(?::text, ?::text, ?::text, ?::jsonb, ?::jsonb, ?::uuid)";
 
   /**
-   * An extra result column that can be appended to {@link #ARRAY_FORM}. The column says whether the connection's role may also call the <em>row form</em>, which is the overload that takes the values of one event. A DBA may have granted only the array form.
+   * An extra result column that can be appended to {@link #ARRAY_FORM}. The column says whether the
+   * connection's role may also call the <em>row form</em>, which is the overload that takes the
+   * values of one event. A DBA may have granted only the array form.
    */
   private static final String MAY_CALL_ROW_FORM =
       ", pg_catalog.has_function_privilege(pg_catalog.to_regprocedure(?::text || '(text, text, text, jsonb, jsonb, uuid)'), 'EXECUTE')";
@@ -58,7 +63,9 @@ final class FunctionWrites implements PostgresWrites {
   }
 
   /**
-   * Identifies a database and a role. The address is the JDBC URL without its parameters. The parameters are omitted because they can contain a password that keeps changing, which would make one login look like many.
+   * Identifies a database and a role. The address is the JDBC URL without its parameters. The
+   * parameters are omitted because they can contain a password that keeps changing, which would
+   * make one login look like many.
    */
   private record Login(String address, String role) {}
 

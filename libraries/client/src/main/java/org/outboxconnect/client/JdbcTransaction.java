@@ -32,7 +32,11 @@ record JdbcTransaction(OutboxWriter writer, ConnectionSource connections)
   public void preventCommit() throws SQLException {
     Connection connection = connections.get();
     if (HandlerConnection.unguarded(connection) != connection) {
-      // The inbox has wrapped this connection, so the caller is an inbox handler, which is the application's code that applies a consumed message. The inbox notices a rollback of the handler's transaction, and counts it as a failed attempt to apply the message. A rollback is therefore enough, and the connection can stay open. For any other caller, the next branch prevents the commit by aborting the connection.
+      // The inbox has wrapped this connection, so the caller is an inbox handler, which is the
+      // application's code that applies a consumed message. The inbox notices a rollback of the
+      // handler's transaction, and counts it as a failed attempt to apply the message. A rollback
+      // is therefore enough, and the connection can stay open. For any other caller, the next
+      // branch prevents the commit by aborting the connection.
       SqlRefusal.rollBack(connection);
     } else if (!connection.isClosed()
         && !connection.getAutoCommit()

@@ -18,11 +18,11 @@ import org.outboxconnect.contract.internal.Envelope;
  * One event that a service announces. An event is immutable and thread-safe. Do not append the same
  * event twice, because its ID is the primary key of the outbox.
  *
- * <p>The payload is JSON, exact bytes or a tombstone. <i>Exact bytes</i> reach Kafka unchanged, whereas PostgreSQL normalizes JSON. A payload that is given as an object is
- * serialized before the event is created, so later changes to the object have no effect. Apart from
- * that serialization, creating an event checks only for nulls. {@link OutboxWriter} validates the
- * event before it sends anything to the database. The database sets the creation time; the caller
- * cannot.
+ * <p>The payload is JSON, exact bytes or a tombstone. <i>Exact bytes</i> reach Kafka unchanged,
+ * whereas PostgreSQL normalizes JSON. A payload that is given as an object is serialized before the
+ * event is created, so later changes to the object have no effect. Apart from that serialization,
+ * creating an event checks only for nulls. {@link OutboxWriter} validates the event before it sends
+ * anything to the database. The database sets the creation time; the caller cannot.
  */
 public final class OutboxEvent {
 
@@ -216,8 +216,8 @@ public final class OutboxEvent {
   }
 
   /**
-   * Returns the event's ID, aggregate type and event type, for logs. It omits the payload, the headers and the aggregate's
-   * ID.
+   * Returns the event's ID, aggregate type and event type, for logs. It omits the payload, the
+   * headers and the aggregate's ID.
    */
   @Override
   public String toString() {
@@ -326,8 +326,11 @@ public final class OutboxEvent {
 
     /**
      * Sets the payload to an object that {@link #build} serializes to exact bytes.
- *
- * <p>The serializer is given the name of the event's topic, which is {@code <aggregateType>.events} by default. If you have configured the writer with another pattern for topic names, get this builder from {@link OutboxWriter#event()}, so that the builder uses that pattern too.
+     *
+     * <p>The serializer is given the name of the event's topic, which is {@code
+     * <aggregateType>.events} by default. If you have configured the writer with another pattern
+     * for topic names, get this builder from {@link OutboxWriter#event()}, so that the builder uses
+     * that pattern too.
      */
     public <T> Builder payload(T payload, BinarySerializer<? super T> serializer) {
       this.payload = Payloads.serialized(payload, serializer);

@@ -57,7 +57,10 @@ public final class OutboxHousekeeping {
   }
 
   /**
-   * Marks the {@code RETAINED} rows that a CDC relay has delivered as published, by setting their column {@code published_at}. Call this method regularly, about once a minute, because marking a row takes two calls. One call notes which rows exist. A later call marks those rows, once the relay has delivered them.
+   * Marks the {@code RETAINED} rows that a CDC relay has delivered as published, by setting their
+   * column {@code published_at}. Call this method regularly, about once a minute, because marking a
+   * row takes two calls. One call notes which rows exist. A later call marks those rows, once the
+   * relay has delivered them.
    *
    * @return the number of rows marked
    */

@@ -38,7 +38,10 @@ import org.outboxconnect.client.internal.tracing.AgentSend;
  */
 public final class OutboxProducer<K, V> implements Producer<K, V> {
   /**
-   * The setting that decides what happens if a record already has a header {@code eventId}. With {@code true}, the header is kept, which needs a relay of release 0.6.0 or later. With {@code false}, the header is replaced with a new ID. Without the setting, the header is replaced and a warning is logged.
+   * The setting that decides what happens if a record already has a header {@code eventId}. With
+   * {@code true}, the header is kept, which needs a relay of release 0.6.0 or later. With {@code
+   * false}, the header is replaced with a new ID. Without the setting, the header is replaced and a
+   * warning is logged.
    */
   public static final String KEEP_EVENT_ID_CONFIG = "outbox.keep.event.id";
 

@@ -29,8 +29,12 @@ import org.outboxconnect.contract.internal.ExplicitTopics;
  * <p>On PostgreSQL, the writer calls the write functions of a full installation. For a database
  * that has only an outbox table, use {@link Builder#oneTable}.
  *
- * <p>The writer also supports MySQL, MariaDB and the other databases that have an {@link org.outboxconnect.sql.SqlDialect}. It detects the database from the connection. In those databases, each event stays in the outbox table until a cleanup deletes it, and <b>a failed insert rolls the transaction back</b>. The writer
- * performs that rollback itself, because the database would undo only the failed statement. Do not continue after a failed insert or a deadlock. Your next statement would begin a new transaction, which lacks your earlier changes.
+ * <p>The writer also supports MySQL, MariaDB and the other databases that have an {@link
+ * org.outboxconnect.sql.SqlDialect}. It detects the database from the connection. In those
+ * databases, each event stays in the outbox table until a cleanup deletes it, and <b>a failed
+ * insert rolls the transaction back</b>. The writer performs that rollback itself, because the
+ * database would undo only the failed statement. Do not continue after a failed insert or a
+ * deadlock. Your next statement would begin a new transaction, which lacks your earlier changes.
  *
  * <p>Delivery is at least once: consumers must expect duplicates and detect them by {@link
  * OutboxEvent#id()}, for example with {@link Inbox}.
@@ -91,10 +95,15 @@ public final class OutboxWriter {
   }
 
   /**
-   * Returns a copy of this writer that does not lock the aggregates which the caller has already locked. With {@link Builder#lockAggregates}, a writer takes a PostgreSQL advisory lock for each aggregate.
- *
- * <p>Use the copy in an inner transaction, while an outer transaction of the same caller holds such locks. If the inner transaction tried to take one of those locks, it would wait forever.
- * @param isHeld a predicate that receives an aggregate's type and ID, and returns true if the caller already holds that aggregate's lock
+   * Returns a copy of this writer that does not lock the aggregates which the caller has already
+   * locked. With {@link Builder#lockAggregates}, a writer takes a PostgreSQL advisory lock for each
+   * aggregate.
+   *
+   * <p>Use the copy in an inner transaction, while an outer transaction of the same caller holds
+   * such locks. If the inner transaction tried to take one of those locks, it would wait forever.
+   *
+   * @param isHeld a predicate that receives an aggregate's type and ID, and returns true if the
+   *     caller already holds that aggregate's lock
    */
   public OutboxWriter withoutLocks(BiPredicate<String, String> isHeld) {
     return new OutboxWriter(this, statements.withoutLocks(requireNonNull(isHeld, "isHeld")));
@@ -136,12 +145,13 @@ public final class OutboxWriter {
    *     OutboxException#eventIndex()}, nothing has been sent, and the transaction can still be used
    * @throws PayloadStoreException if the upload of a large payload fails; nothing has been sent to
    *     the database
-   * @throws UnsupportedPayloadException if an event has a binary payload, is a tombstone or names its own topic, and the outbox does not accept such an event; the caller must roll back
+   * @throws UnsupportedPayloadException if an event has a binary payload, is a tombstone or names
+   *     its own topic, and the outbox does not accept such an event; the caller must roll back
    * @throws AbortedTransactionException if an earlier statement of the transaction failed; the
    *     caller must roll back
    * @throws MissingSchemaException if the migrations have not been run; the caller must roll back
-   * @throws DuplicateEventException if the outbox already has an event with the same ID; the caller must roll
-   *     back
+   * @throws DuplicateEventException if the outbox already has an event with the same ID; the caller
+   *     must roll back
    * @throws RefusedByTableException if a constraint of the table refuses an event; the caller must
    *     roll back
    * @throws OutboxException if a trigger or rule changes the outbox's rows; the caller must roll
@@ -169,9 +179,12 @@ public final class OutboxWriter {
   }
 
   /**
-   * Throws if a statement of the transaction has failed. If you catch and ignore SQL errors, call this method right before the commit. The writer's own calls perform the same check.
- *
- * <p>PostgreSQL aborts a transaction when one of its statements fails. With the driver's default settings, pgjdbc's {@code commit()} still returns normally. Without this check, nothing would be stored and no error would be reported.
+   * Throws if a statement of the transaction has failed. If you catch and ignore SQL errors, call
+   * this method right before the commit. The writer's own calls perform the same check.
+   *
+   * <p>PostgreSQL aborts a transaction when one of its statements fails. With the driver's default
+   * settings, pgjdbc's {@code commit()} still returns normally. Without this check, nothing would
+   * be stored and no error would be reported.
    *
    * <p>With pgjdbc, the check needs no round trip, even behind the common connection pools. With
    * another driver, it takes one round trip. On databases other than PostgreSQL, it checks only
@@ -203,8 +216,8 @@ public final class OutboxWriter {
    * Validates events and returns their stored form, for a store without SQL. This blocks while
    * large payloads are uploaded.
    *
-   * @param maxStoredBytes the largest size of {@link Row#payload} that the store accepts. This limit applies in addition to
-   *     {@link Builder#maxPayloadBytes}
+   * @param maxStoredBytes the largest size of {@link Row#payload} that the store accepts. This
+   *     limit applies in addition to {@link Builder#maxPayloadBytes}
    * @throws InvalidEventException if one of the events cannot be delivered
    */
   public List<Row> rows(List<OutboxEvent> events, int maxStoredBytes) {
@@ -289,11 +302,14 @@ public final class OutboxWriter {
      * DELETE}, or only the {@code INSERT} in mode {@link OutboxMode#RETAINED}. With pgjdbc, that is
      * one round trip. The role needs {@code INSERT}, {@code DELETE} and {@code SELECT (id)}.
      *
-     * <p>This setup has Debezium's guarantees and no more: <b>an event is lost unless a usable replication slot exists the whole time between the event's write and its delivery</b>. Binary payloads, tombstones
-     * and events that name their own topic are refused with {@link InvalidEventException}, and
-     * {@link #build} refuses {@link OutboxMode#WAL_MESSAGE}.
+     * <p>This setup has Debezium's guarantees and no more: <b>an event is lost unless a usable
+     * replication slot exists the whole time between the event's write and its delivery</b>. Binary
+     * payloads, tombstones and events that name their own topic are refused with {@link
+     * InvalidEventException}, and {@link #build} refuses {@link OutboxMode#WAL_MESSAGE}.
      *
-     * <p>Such a writer cannot write to the outbox table of a full installation. It can write to an adopted table, which is a table of yours with a trigger that forwards each insert to a full installation.
+     * <p>Such a writer cannot write to the outbox table of a full installation. It can write to an
+     * adopted table, which is a table of yours with a trigger that forwards each insert to a full
+     * installation.
      */
     public Builder oneTable() {
       isOneTable = true;
@@ -321,10 +337,10 @@ public final class OutboxWriter {
 
     /**
      * Limits the payload size. For JSON, the limit applies to the UTF-8 bytes of PostgreSQL's jsonb
-     * text output, because that text is sent to Kafka. That text can be longer than the JSON that you supplied, since
-     * PostgreSQL expands exponents and adds spaces. For a binary payload, the limit applies to its
-     * length in bytes. The default is 900,000, which leaves room for key and headers below Kafka's
-     * default limit of 1 MiB per record. The table has a limit of its own.
+     * text output, because that text is sent to Kafka. That text can be longer than the JSON that
+     * you supplied, since PostgreSQL expands exponents and adds spaces. For a binary payload, the
+     * limit applies to its length in bytes. The default is 900,000, which leaves room for key and
+     * headers below Kafka's default limit of 1 MiB per record. The table has a limit of its own.
      *
      * @param bytes at least 1
      */
@@ -351,8 +367,9 @@ public final class OutboxWriter {
      * the payload store in the consumers first, because they need it to fetch these payloads. A
      * rollback does not delete what was uploaded.
      *
-     * @param thresholdBytes the size above which a payload is uploaded. A payload above {@link #maxPayloadBytes} is uploaded even if it is below this threshold
- * @param maxBytes the size above which a payload is rejected
+     * @param thresholdBytes the size above which a payload is uploaded. A payload above {@link
+     *     #maxPayloadBytes} is uploaded even if it is below this threshold
+     * @param maxBytes the size above which a payload is rejected
      */
     public Builder payloadStore(PayloadStore store, int thresholdBytes, int maxBytes) {
       large = new LargePayloads(store, thresholdBytes, maxBytes);
@@ -361,8 +378,10 @@ public final class OutboxWriter {
 
     /**
      * Sets the relay's topic pattern, if it differs from the default, {@code
-     * ${aggregate_type}.events}. The writer uses the pattern to check that an aggregate type is not too long. Kafka allows 249 characters for the topic name that results from the pattern, and the outbox table allows 242 for the aggregate type itself. The pattern also determines the topic name that a {@link BinarySerializer}
-     * is given.
+     * ${aggregate_type}.events}. The writer uses the pattern to check that an aggregate type is not
+     * too long. Kafka allows 249 characters for the topic name that results from the pattern, and
+     * the outbox table allows 242 for the aggregate type itself. The pattern also determines the
+     * topic name that a {@link BinarySerializer} is given.
      *
      * @param pattern a topic name that contains the placeholder {@code ${aggregate_type}} wherever
      *     the aggregate type belongs
@@ -390,9 +409,15 @@ public final class OutboxWriter {
      * Takes the trace context from a supplier instead of OpenTelemetry. The supplier is called once
      * per call of the writer, on the calling thread, before anything is sent.
      *
-     * <p>The supplied values are added to the headers of each event, unless the caller has already set {@code traceparent}, {@code tracestate} or {@code baggage} on that event, in any letter case.
- *
- * <p>The supplier cannot make an event fail. If it supplies no valid {@code traceparent}, nothing is added. A {@code tracestate} or {@code baggage} is omitted if it is invalid, or if the event's other headers leave no room for it. If the supplier throws, the exception is only logged. Each writer logs at most one warning about these problems, and that warning contains none of the supplied values.
+     * <p>The supplied values are added to the headers of each event, unless the caller has already
+     * set {@code traceparent}, {@code tracestate} or {@code baggage} on that event, in any letter
+     * case.
+     *
+     * <p>The supplier cannot make an event fail. If it supplies no valid {@code traceparent},
+     * nothing is added. A {@code tracestate} or {@code baggage} is omitted if it is invalid, or if
+     * the event's other headers leave no room for it. If the supplier throws, the exception is only
+     * logged. Each writer logs at most one warning about these problems, and that warning contains
+     * none of the supplied values.
      *
      * @param supplier gives {@code traceparent}, {@code tracestate} and {@code baggage} as W3C
      *     defines them; an empty map when there is no context

@@ -13,7 +13,9 @@ public interface PayloadSerializer {
    * Returns the payload as the text of exactly one JSON value.
    *
    * @param payload the object to serialize; never null
-   * @throws Exception if the object cannot be serialized. The client then throws an {@link InvalidEventException}. That exception names the type of the serializer's exception, but omits its message, which may contain payload data.
+   * @throws Exception if the object cannot be serialized. The client then throws an {@link
+   *     InvalidEventException}. That exception names the type of the serializer's exception, but
+   *     omits its message, which may contain payload data.
    */
   String toJson(Object payload) throws Exception;
 }

@@ -18,9 +18,11 @@ public interface PayloadStore {
    * Stores a payload durably, and returns its location. If the writer passes the same name twice,
    * it also passes the same payload.
    *
-   * @param name the name under which to store the payload. It has at most 128 characters, all from {@code a-z 0-9 -}
+   * @param name the name under which to store the payload. It has at most 128 characters, all from
+   *     {@code a-z 0-9 -}
    * @param payload the bytes to store, which the implementation must not change
-   * @throws IOException if the payload has not been stored, or if it is uncertain whether it has been stored. The writer then fails to append the event
+   * @throws IOException if the payload has not been stored, or if it is uncertain whether it has
+   *     been stored. The writer then fails to append the event
    */
   String put(String name, byte[] payload) throws IOException;
 

@@ -29,9 +29,15 @@ final class PostgresInboxRecorder implements InboxRecorder {
   private static final InboxChecks.Sql SQL =
       InboxChecks.Sql.of(INSERT + ON_CONFLICT + " RETURNING %s, " + PostgresBackend.DURABLE_COMMIT);
 
-  // Records a list of IDs with the SQL function inbox_record, which returns the duplicates. That function first tries a plain insert of the sorted IDs, without ON CONFLICT. The plain insert costs one subtransaction per call. If it fails on a duplicate, it also leaves dead rows for the IDs that sort before the duplicate.
+  // Records a list of IDs with the SQL function inbox_record, which returns the duplicates. That
+  // function first tries a plain insert of the sorted IDs, without ON CONFLICT. The plain insert
+  // costs one subtransaction per call. If it fails on a duplicate, it also leaves dead rows for the
+  // IDs that sort before the duplicate.
   //
-  // The CTE needs_key makes the statement fail if the table lacks its primary key. The CTE inserts no rows, but its ON CONFLICT clause requires the key. This check is needed because the database may still have the version of inbox_record from migration V5, which does not check for the key. Without the key, the plain insert would accept every duplicate as a new message.
+  // The CTE needs_key makes the statement fail if the table lacks its primary key. The CTE inserts
+  // no rows, but its ON CONFLICT clause requires the key. This check is needed because the database
+  // may still have the version of inbox_record from migration V5, which does not check for the key.
+  // Without the key, the plain insert would accept every duplicate as a new message.
   private static final InboxChecks.Sql LIST_SQL =
       InboxChecks.Sql.of(
           """
@@ -117,7 +123,9 @@ final class PostgresInboxRecorder implements InboxRecorder {
         if (duplicates.length == 0) {
           checks.verify(connection, row, what);
         } else {
-          // Check the table's indexes before trusting the result. The version of inbox_record from migration V5 reports a conflict on any unique index as a duplicate, so an additional unique index could make a new message look like a duplicate.
+          // Check the table's indexes before trusting the result. The version of inbox_record from
+          // migration V5 reports a conflict on any unique index as a duplicate, so an additional
+          // unique index could make a new message look like a duplicate.
           checks.check(connection, what);
         }
         for (Object duplicate : duplicates) {

@@ -12,7 +12,8 @@ import org.outboxconnect.client.internal.jdbc.ServerError;
 import org.outboxconnect.contract.internal.postgresql.Installations;
 
 /**
- * Translates a server error into an exception that says what to do. The server's error can quote values of the row. Neither the resulting exception nor its causes contain those values.
+ * Translates a server error into an exception that says what to do. The server's error can quote
+ * values of the row. Neither the resulting exception nor its causes contain those values.
  */
 final class ServerRefusal {
 
@@ -34,7 +35,9 @@ final class ServerRefusal {
   /**
    * Returns the exception that the caller should throw instead of the driver's exception.
    *
-   * @throws SQLException if no {@link OutboxException} is defined for the error's SQLSTATE. The thrown exception comes from {@link #bare}. It keeps the server's SQLSTATE, so that callers can recognize retryable failures
+   * @throws SQLException if no {@link OutboxException} is defined for the error's SQLSTATE. The
+   *     thrown exception comes from {@link #bare}. It keeps the server's SQLSTATE, so that callers
+   *     can recognize retryable failures
    */
   static OutboxException explain(SQLException e, Call call) throws SQLException {
     ServerRefusal refusal = new ServerRefusal(e, call);
@@ -117,7 +120,8 @@ final class ServerRefusal {
   }
 
   /**
-   * Builds an exception message that contains the failed call, the problem, the SQLSTATE and a hint.
+   * Builds an exception message that contains the failed call, the problem, the SQLSTATE and a
+   * hint.
    */
   String message(String problem, String hint) {
     return "Cannot %s: %s (SQLSTATE %s). %s [Hint: %s]"
@@ -248,7 +252,12 @@ final class ServerRefusal {
   }
 
   /**
-   * Returns the server's error without the parts that can quote values of the row. The error's detail and context are always omitted. Its message is omitted too if the SQLSTATE is in class 22 or 23. <p>An error that arose in the driver, such as a broken connection, quotes no values. It is returned unchanged, unless its SQLSTATE is in one of those two classes.
+   * Returns the server's error without the parts that can quote values of the row. The error's
+   * detail and context are always omitted. Its message is omitted too if the SQLSTATE is in class
+   * 22 or 23.
+   *
+   * <p>An error that arose in the driver, such as a broken connection, quotes no values. It is
+   * returned unchanged, unless its SQLSTATE is in one of those two classes.
    */
   SQLException bare() {
     boolean quotesValues = state.startsWith("22") || state.startsWith("23");

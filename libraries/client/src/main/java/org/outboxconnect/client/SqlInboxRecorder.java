@@ -83,8 +83,9 @@ final class SqlInboxRecorder implements InboxRecorder {
   }
 
   /**
-   * Refuses an inbox table whose unique key allows a duplicate row, or treats different rows as duplicates.
-   * This method inserts test rows instead of reading the catalog, which differs on every database.
+   * Refuses an inbox table whose unique key allows a duplicate row, or treats different rows as
+   * duplicates. This method inserts test rows instead of reading the catalog, which differs on
+   * every database.
    */
   private static void requireKey(Sql sql, Table inbox, String what) throws SQLException {
     UUID id = UUID.randomUUID();

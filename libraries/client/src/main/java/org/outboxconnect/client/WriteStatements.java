@@ -45,9 +45,11 @@ final class WriteStatements {
   }
 
   /**
-   * Returns a copy of this object that does not lock certain aggregates. A caller needs such a copy if, for example, its outer transaction already holds the advisory locks of those aggregates.
+   * Returns a copy of this object that does not lock certain aggregates. A caller needs such a copy
+   * if, for example, its outer transaction already holds the advisory locks of those aggregates.
    *
-   * @param held receives an aggregate's type and ID, and returns true if that aggregate must not be locked
+   * @param held receives an aggregate's type and ID, and returns true if that aggregate must not be
+   *     locked
    */
   WriteStatements withoutLocks(BiPredicate<String, String> held) {
     return new WriteStatements(writes, locksAggregates, isHeld.or(held));

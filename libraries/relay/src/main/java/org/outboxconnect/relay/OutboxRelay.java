@@ -55,9 +55,11 @@ public final class OutboxRelay implements AutoCloseable {
    * Stops the relay. If no other instance is running, the relay first publishes the waiting events,
    * for up to {@link Builder#drainTimeout}, and logs a warning about any events that it could not
    * publish. Whether or not other instances are running, the relay then waits up to 3 seconds for
-   * the events in flight. Finally, it releases its share of the aggregates, so that other instances can take over.
+   * the events in flight. Finally, it releases its share of the aggregates, so that other instances
+   * can take over.
    *
-   * <p>If the database or Kafka is hanging when this method is called, the relay stops waiting early. With the default drain timeout, this method then returns within 10 seconds.
+   * <p>If the database or Kafka is hanging when this method is called, the relay stops waiting
+   * early. With the default drain timeout, this method then returns within 10 seconds.
    */
   @Override
   public void close() {
@@ -96,7 +98,7 @@ public final class OutboxRelay implements AutoCloseable {
      * precedence over the data source, and can bypass a transaction pooler.
      *
      * @param user the database user; null if the URL or the driver supplies the user
- * @param password the user's password; null if the URL or the driver supplies the password
+     * @param password the user's password; null if the URL or the driver supplies the password
      */
     public Builder url(String url, @Nullable String user, @Nullable String password) {
       this.url = requireNonNull(url, "url");
@@ -116,9 +118,10 @@ public final class OutboxRelay implements AutoCloseable {
     }
 
     /**
-     * Sets a supplier of producer settings that can change, such as rotated credentials. The supplied settings override those of {@link #kafka}. The relay calls the supplier before each poll, so the
-     * supplier must be fast and thread-safe. The relay reconnects to Kafka when the settings differ
-     * from the previous result.
+     * Sets a supplier of producer settings that can change, such as rotated credentials. The
+     * supplied settings override those of {@link #kafka}. The relay calls the supplier before each
+     * poll, so the supplier must be fast and thread-safe. The relay reconnects to Kafka when the
+     * settings differ from the previous result.
      */
     public Builder changingKafka(Supplier<? extends Map<String, ?>> producerSettings) {
       this.changingKafka = requireNonNull(producerSettings, "producerSettings");
@@ -127,7 +130,8 @@ public final class OutboxRelay implements AutoCloseable {
 
     /**
      * Sets how long {@link OutboxRelay#close} publishes waiting events if no other relay runs; 10
-     * seconds by default. The relay gives up earlier if the database or Kafka fails, or if it stops making progress. It waits for progress for half of this timeout, but for at least 5 seconds.
+     * seconds by default. The relay gives up earlier if the database or Kafka fails, or if it stops
+     * making progress. It waits for progress for half of this timeout, but for at least 5 seconds.
      */
     public Builder drainTimeout(Duration timeout) {
       if (timeout.isNegative() || timeout.toDays() > 0) {

@@ -126,7 +126,9 @@ final class KeyRules {
   }
 
   /**
-   * Returns a copy of the settings without references to config providers. Only a Connect worker can resolve such a reference. An optional setting with a reference is therefore removed, so that its default applies. A required setting with a reference gets a dummy value.
+   * Returns a copy of the settings without references to config providers. Only a Connect worker
+   * can resolve such a reference. An optional setting with a reference is therefore removed, so
+   * that its default applies. A required setting with a reference gets a dummy value.
    */
   private static Map<String, String> resolved(Setup setup, ConfigDef definition) {
     Map<String, String> settings = new HashMap<>(setup.config);
@@ -146,7 +148,10 @@ final class KeyRules {
   /**
    * Reports misspelt and renamed keys.
    *
-   * <p>{@code OutboxCdcSource} rejects a misspelt Debezium key, so for that connector this method reports an error. Debezium's {@code PostgresConnector} ignores a misspelt key, and the setting that the user meant keeps its default value. For that connector, this method reports only a warning, because other checks of the connector file find out whether the default is acceptable.
+   * <p>{@code OutboxCdcSource} rejects a misspelt Debezium key, so for that connector this method
+   * reports an error. Debezium's {@code PostgresConnector} ignores a misspelt key, and the setting
+   * that the user meant keeps its default value. For that connector, this method reports only a
+   * warning, because other checks of the connector file find out whether the default is acceptable.
    */
   private static void checkSpelling(Setup setup) {
     UnknownKeys.misspelt(DEBEZIUM_KEYS, setup.config.keySet())

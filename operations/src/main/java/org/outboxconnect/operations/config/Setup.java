@@ -105,7 +105,8 @@ final class Setup {
    *   <li>The connector has the heartbeat query of the one-table setup, which contains the text
    *       {@code 'outbox-heartbeat'}.
    *   <li>The connector has neither {@code table.include.list} nor {@code table.exclude.list}.
-   *       Either filter would suggest the full installation, because a connector of the full installation needs a filter to exclude the heartbeat table.
+   *       Either filter would suggest the full installation, because a connector of the full
+   *       installation needs a filter to exclude the heartbeat table.
    * </ul>
    */
   boolean isOneTable() {
@@ -223,7 +224,9 @@ final class Setup {
   }
 
   /**
-   * Adds a finding for each key that a connector's or SMT's own validation has rejected. Keys for which an earlier rule has already reported an error are skipped, and so are keys whose value comes from a config provider.
+   * Adds a finding for each key that a connector's or SMT's own validation has rejected. Keys for
+   * which an earlier rule has already reported an error are skipped, and so are keys whose value
+   * comes from a config provider.
    */
   void rejected(String rule, Config validation) {
     for (ConfigValue value : validation.configValues()) {

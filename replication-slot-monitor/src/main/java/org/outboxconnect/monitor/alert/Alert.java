@@ -14,7 +14,9 @@ import org.outboxconnect.monitor.verdict.FindingKind;
 
 /**
  * The lifecycle of one alert, from the first poll with a finding to the poll that resolves it.
- * While the alert lasts, its finding can change in kind and in urgency. A finding's urgency is its severity. At equal severity, a finding whose kind is in {@link #IMMEDIATE} is the more urgent one.
+ * While the alert lasts, its finding can change in kind and in urgency. A finding's urgency is its
+ * severity. At equal severity, a finding whose kind is in {@link #IMMEDIATE} is the more urgent
+ * one.
  *
  * <p>An alert that is still firing is sent again each time the <i>repeat interval</i> has passed.
  * Within an interval, a change of the finding causes a notification in only two cases:

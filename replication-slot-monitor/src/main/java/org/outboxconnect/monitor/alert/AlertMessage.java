@@ -8,7 +8,8 @@ import org.outboxconnect.monitor.status.Finding;
  * A notification about an alert.
  *
  * @param reason why the notification is sent
- * @param finding the problem that the alert reports; for a resolved alert, the last finding before it was resolved
+ * @param finding the problem that the alert reports; for a resolved alert, the last finding before
+ *     it was resolved
  * @param since the time of the first poll that had a finding for this alert
  * @param at the time of the poll that has caused this notification
  */

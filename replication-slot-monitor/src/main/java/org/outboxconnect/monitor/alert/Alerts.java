@@ -25,7 +25,8 @@ public final class Alerts implements AutoCloseable {
   private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(5));
 
   /**
-   * The maximum age of the last scrape at which the monitor still assumes that Prometheus is scraping its metrics. The duration is longer than the usual scrape intervals.
+   * The maximum age of the last scrape at which the monitor still assumes that Prometheus is
+   * scraping its metrics. The duration is longer than the usual scrape intervals.
    *
    * <p>The assumption matters for the {@link HeadroomAlerts}, which warn that a slot is running out
    * of room for WAL. Prometheus can raise those alerts itself from the metrics. While Prometheus is

@@ -24,7 +24,9 @@ import org.outboxconnect.monitor.verdict.Thresholds;
 
 /**
  * Raises the three alerts about a slot's headroom, which is the WAL that can still be written
- * before the slot is invalidated or the disk is full. The first alert reports that the slot already retains too much WAL. The second reports that the headroom will soon run out. The third reports that the headroom is too small for a one-hour outage of the slot's reader.
+ * before the slot is invalidated or the disk is full. The first alert reports that the slot already
+ * retains too much WAL. The second reports that the headroom will soon run out. The third reports
+ * that the headroom is too small for a one-hour outage of the slot's reader.
  *
  * <p>The project's Prometheus alerting rules define the same alerts. This class fires an alert once
  * its condition has lasted for as long as the corresponding Prometheus rule requires. The findings

@@ -48,7 +48,8 @@ final class Post {
   /**
    * The result of one attempt.
    *
-   * @param kind how the attempt ended. {@code FAILED} means that a retry may succeed. {@code REFUSED} means that the webhook has rejected the body, so a retry cannot help
+   * @param kind how the attempt ended. {@code FAILED} means that a retry may succeed. {@code
+   *     REFUSED} means that the webhook has rejected the body, so a retry cannot help
    * @param why the HTTP status code, or the class name of the exception if there is no complete
    *     response
    */
@@ -61,7 +62,9 @@ final class Post {
   }
 
   /**
-   * Posts the body to the address once. If either supplier throws an exception, this method catches it and returns a failed outcome. Otherwise, the exception would end the thread that delivers the alerts.
+   * Posts the body to the address once. If either supplier throws an exception, this method catches
+   * it and returns a failed outcome. Otherwise, the exception would end the thread that delivers
+   * the alerts.
    */
   Outcome send(Supplier<URI> address, Supplier<String> body) throws InterruptedException {
     try {

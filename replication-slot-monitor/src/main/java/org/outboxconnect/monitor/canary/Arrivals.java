@@ -11,7 +11,9 @@ import org.outboxconnect.monitor.config.CanaryConfig;
 import org.outboxconnect.monitor.thread.SmallThreads;
 
 /**
- * Tracks the arrival of canary messages in Kafka. A canary message is a logical decoding message with a unique text. If {@code canary.kafka} is configured, the monitor writes such messages to the WAL, and measures how long each takes to reach Kafka. Thread-safe.
+ * Tracks the arrival of canary messages in Kafka. A canary message is a logical decoding message
+ * with a unique text. If {@code canary.kafka} is configured, the monitor writes such messages to
+ * the WAL, and measures how long each takes to reach Kafka. Thread-safe.
  */
 final class Arrivals implements AutoCloseable {
 
@@ -65,7 +67,9 @@ final class Arrivals implements AutoCloseable {
   }
 
   /**
-   * Records that the Kafka consumer has connected and is positioned at the end of the topic. The consumer will not read the records that are already in the topic. This instance therefore stops expecting the canary messages that were written before this call.
+   * Records that the Kafka consumer has connected and is positioned at the end of the topic. The
+   * consumer will not read the records that are already in the topic. This instance therefore stops
+   * expecting the canary messages that were written before this call.
    */
   void connected() {
     expected.forget();

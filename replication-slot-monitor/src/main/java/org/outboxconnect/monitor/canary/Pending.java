@@ -8,15 +8,20 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.sample.Lsn;
 
 /**
- * Tracks the canary's measurements that one slot has not confirmed yet. A measurement times how long the slot takes to confirm a WAL position. To get that position, the canary either notes the current end of the WAL, or writes a logical decoding message and uses the message's LSN.
+ * Tracks the canary's measurements that one slot has not confirmed yet. A measurement times how
+ * long the slot takes to confirm a WAL position. To get that position, the canary either notes the
+ * current end of the WAL, or writes a logical decoding message and uses the message's LSN.
  *
- * <p>In this class, a measurement is called a <i>message</i>, even if the canary has written nothing. A message consists of the WAL
- * position and the time at which the measurement started. Not thread-safe.
+ * <p>In this class, a measurement is called a <i>message</i>, even if the canary has written
+ * nothing. A message consists of the WAL position and the time at which the measurement started.
+ * Not thread-safe.
  */
 final class Pending {
 
   /**
-   * The maximum number of pending messages. It bounds memory use while nothing is confirmed. At the limit, a new message replaces the most recent one. The queue thus keeps the oldest messages and the newest message, which are enough to measure the slot's delay.
+   * The maximum number of pending messages. It bounds memory use while nothing is confirmed. At the
+   * limit, a new message replaces the most recent one. The queue thus keeps the oldest messages and
+   * the newest message, which are enough to measure the slot's delay.
    */
   private static final int MOST = 100;
 

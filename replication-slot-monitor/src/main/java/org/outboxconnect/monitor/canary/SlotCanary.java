@@ -17,10 +17,11 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.status.CanaryStatus;
 
 /**
- * The canary of one server. It measures how long the server's slots take to confirm a WAL position. The position is either the current end of the WAL, or the position of a logical
- * decoding message that the canary writes. Each later poll of the server yields a {@link
- * ServerSample}, from which the canary sees when the slots have confirmed that position. The canary
- * has no database connection of its own.
+ * The canary of one server. It measures how long the server's slots take to confirm a WAL position.
+ * The position is either the current end of the WAL, or the position of a logical decoding message
+ * that the canary writes. Each later poll of the server yields a {@link ServerSample}, from which
+ * the canary sees when the slots have confirmed that position. The canary has no database
+ * connection of its own.
  *
  * <p>Only the polling thread calls {@link #after}; any thread may call {@link #statuses}.
  */
@@ -108,7 +109,11 @@ public final class SlotCanary implements AutoCloseable {
   }
 
   /**
-   * Starts a measurement. By default, the position that the slots have to confirm is the current end of the WAL, and nothing is written. If a message prefix is configured, this method writes a logical decoding message, and uses the position of that message. Writing is not the default, because every slot of the database would receive the message, including the slots that the canary does not measure.
+   * Starts a measurement. By default, the position that the slots have to confirm is the current
+   * end of the WAL, and nothing is written. If a message prefix is configured, this method writes a
+   * logical decoding message, and uses the position of that message. Writing is not the default,
+   * because every slot of the database would receive the message, including the slots that the
+   * canary does not measure.
    */
   private void start(ServerSample sample) {
     Instant now = clock.instant();

@@ -62,7 +62,8 @@ public final class Main implements Callable<Integer> {
 
   // The options --connect and --connector are declared on methods that fill these two sets. If the
   // options were declared on the fields, picocli would discard the values given before the command
-  // name. picocli finds the methods by reflection, which returns them in no fixed order. The two options therefore set the attribute "order", which fixes their place in the help text.
+  // name. picocli finds the methods by reflection, which returns them in no fixed order. The two
+  // options therefore set the attribute "order", which fixes their place in the help text.
   private final Set<String> connect = new LinkedHashSet<>();
   private final Set<String> connectors = new LinkedHashSet<>();
 

@@ -23,7 +23,10 @@ import org.outboxconnect.storeadmin.StoreAdminException;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * Reads a server's URL, user and password from the configuration. Each key is read by one call of a {@link Section} method. The arguments of that call are the key's name, its syntax, and the description that appears in the reference documentation. The error messages of this class never quote a configured value.
+ * Reads a server's URL, user and password from the configuration. Each key is read by one call of a
+ * {@link Section} method. The arguments of that call are the key's name, its syntax, and the
+ * description that appears in the reference documentation. The error messages of this class never
+ * quote a configured value.
  */
 final class AccessReader {
 
@@ -33,8 +36,12 @@ final class AccessReader {
 
   /**
    * Matches the names of the URL parameters that look like TLS settings or secrets.
- *
- * <p>The monitor normally rejects every parameter that the JDBC driver does not know. However, a URL can name a plugin for the driver, such as a socket factory, and that plugin may read parameters of its own. In such a URL, the monitor therefore accepts unknown parameters, unless they match this pattern. The parameters that match are checked as usual, so secrets and misspelled TLS settings are still rejected.
+   *
+   * <p>The monitor normally rejects every parameter that the JDBC driver does not know. However, a
+   * URL can name a plugin for the driver, such as a socket factory, and that plugin may read
+   * parameters of its own. In such a URL, the monitor therefore accepts unknown parameters, unless
+   * they match this pattern. The parameters that match are checked as usual, so secrets and
+   * misspelled TLS settings are still rejected.
    */
   private static final Pattern NOT_FOR_PLUGIN =
       Pattern.compile("(?i)^s+l|(password|secret|token)$");

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param login the credentials for HTTP basic authentication; null if none are used
  * @param connectors the connectors to monitor, each with the slot that it reads, if it has one
  * @param restart the policy for restarting failed tasks; null if the monitor restarts no task
- * @param discoverFor the database servers whose connectors the monitor discovers by itself; if the list is empty, the monitor watches only the connectors in {@code connectors}
+ * @param discoverFor the database servers whose connectors the monitor discovers by itself; if the
+ *     list is empty, the monitor watches only the connectors in {@code connectors}
  */
 public record ConnectClusterConfig(
     String name,
@@ -32,7 +33,9 @@ public record ConnectClusterConfig(
     discoverFor = List.copyOf(discoverFor);
   }
 
-  /** Creates settings with which the monitor watches only the listed connectors, without discovery. */
+  /**
+   * Creates settings with which the monitor watches only the listed connectors, without discovery.
+   */
   public ConnectClusterConfig(
       String name,
       List<URI> urls,
@@ -66,7 +69,8 @@ public record ConnectClusterConfig(
    * task has run for as long as the maximum backoff.
    *
    * @param attempts the maximum number of consecutive restarts of a task
-   * @param firstWait the first backoff, which is the time between a task's failure and the first restart
+   * @param firstWait the first backoff, which is the time between a task's failure and the first
+   *     restart
    * @param longestWait the maximum backoff
    */
   public record Restart(int attempts, Duration firstWait, Duration longestWait) {}

@@ -49,8 +49,11 @@ final class Input {
 
   /**
    * Collects all keys that a configuration can have; null when a real configuration is read.
- *
- * <p>The monitor has no separate list of its keys. A key is named only in the call of the {@link Section} method that reads its value. To find all keys, the monitor therefore reads an empty configuration, and each of those calls adds its key to this list. So that no key is missed, the monitor then also reads each optional group of settings, and one item of each list of groups.
+   *
+   * <p>The monitor has no separate list of its keys. A key is named only in the call of the {@link
+   * Section} method that reads its value. To find all keys, the monitor therefore reads an empty
+   * configuration, and each of those calls adds its key to this list. So that no key is missed, the
+   * monitor then also reads each optional group of settings, and one item of each list of groups.
    */
   final @Nullable List<Key> catalog;
 

@@ -16,7 +16,8 @@ import org.outboxconnect.monitor.verdict.Thresholds;
  *
  * @param listen the address on which the monitor serves HTTP
  * @param pollInterval time between two polls of a server
- * @param historyDirectory the directory in which the monitor saves each server's WAL history. The monitor bases its forecasts on that history. Null if the history is not kept across restarts
+ * @param historyDirectory the directory in which the monitor saves each server's WAL history. The
+ *     monitor bases its forecasts on that history. Null if the history is not kept across restarts
  * @param thresholds the thresholds at which the monitor raises findings
  * @param servers the servers to monitor; at least one, with distinct names
  * @param connectClusters the Kafka Connect clusters whose connectors read the monitored slots
@@ -63,8 +64,9 @@ public record MonitorConfig(
 
   /**
    * The address on which the monitor serves HTTP.
- * @param host the host name or IP address to bind to
- * @param port the TCP port; 0 for any free port
+   *
+   * @param host the host name or IP address to bind to
+   * @param port the TCP port; 0 for any free port
    */
   public record Listen(String host, int port) {
 

@@ -14,9 +14,9 @@ import org.outboxconnect.monitor.verdict.Severity;
  * @param format the format of the request body
  * @param minimum the lowest severity that is sent
  * @param repeatInterval the interval at which an alert is sent again while it is firing
- * @param headroomAlerts the mode that decides whether the webhook receives the alerts about a slot's headroom. The headroom
- *     is the amount of WAL that can still be written before the slot is invalidated or the disk is
- *     full
+ * @param headroomAlerts the mode that decides whether the webhook receives the alerts about a
+ *     slot's headroom. The headroom is the amount of WAL that can still be written before the slot
+ *     is invalidated or the disk is full
  */
 public record WebhookConfig(
     String name,
@@ -38,7 +38,9 @@ public record WebhookConfig(
    */
   public enum HeadroomMode {
     /**
-     * The monitor starts a headroom alert for this webhook only while nothing scrapes the monitor's metrics. If the metrics are scraped, Prometheus is assumed to raise the alert itself. An alert that is already firing continues when the scraping begins.
+     * The monitor starts a headroom alert for this webhook only while nothing scrapes the monitor's
+     * metrics. If the metrics are scraped, Prometheus is assumed to raise the alert itself. An
+     * alert that is already firing continues when the scraping begins.
      */
     AUTO,
     ALWAYS,

@@ -63,7 +63,9 @@ final class ClusterWatch implements AutoCloseable {
    * @param slot the connector's slot. It is taken from the monitor's configuration, or from the
    *     connector's own settings if the monitor's configuration names no slot
    * @param earlierOffset the connector's offset from an earlier poll, which is used only for
-   *     display. The monitor does not request the offset at every poll, but only when {@link OffsetSchedule} decides that a request is due. Null if this poll has requested the offset, or has not found the connector running
+   *     display. The monitor does not request the offset at every poll, but only when {@link
+   *     OffsetSchedule} decides that a request is due. Null if this poll has requested the offset,
+   *     or has not found the connector running
    * @param isAbsent whether the cluster has no connector of this name
    * @param started {@link System#nanoTime} before the first request
    * @param ended {@link System#nanoTime} after the last request
@@ -165,7 +167,9 @@ final class ClusterWatch implements AutoCloseable {
       found = Discovery.of(listing, config, matches);
     }
     worker = probe.url();
-    // Watch the connectors that were just found. However, if none were found, the connectors that were watched until now have been deleted. Keep their list, so that the monitor's advice can name them.
+    // Watch the connectors that were just found. However, if none were found, the connectors that
+    // were watched until now have been deleted. Keep their list, so that the monitor's advice can
+    // name them.
     if (!found.foundNone() || watched.connectors().isEmpty()) {
       watched = found;
     }

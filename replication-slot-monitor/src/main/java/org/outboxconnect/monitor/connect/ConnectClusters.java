@@ -54,7 +54,8 @@ public final class ConnectClusters implements AutoCloseable {
    *
    * @param configs the clusters
    * @param pollInterval time between two polls of a server
-   * @param clock the clock for the backoff between automatic restarts of a failed task (see {@link TaskRestarter})
+   * @param clock the clock for the backoff between automatic restarts of a failed task (see {@link
+   *     TaskRestarter})
    */
   public static ConnectClusters of(
       List<ConnectClusterConfig> configs, Duration pollInterval, InstantSource clock) {
@@ -72,7 +73,9 @@ public final class ConnectClusters implements AutoCloseable {
   }
 
   /**
-   * Returns the status of each connector. A cluster may also have connectors that read from a monitored database, but that the monitor could not identify. The list then has an additional status that reports this problem.
+   * Returns the status of each connector. A cluster may also have connectors that read from a
+   * monitored database, but that the monitor could not identify. The list then has an additional
+   * status that reports this problem.
    */
   public List<ConnectorStatus> statuses() {
     return clusters.stream().flatMap(ClusterWatch::statuses).toList();

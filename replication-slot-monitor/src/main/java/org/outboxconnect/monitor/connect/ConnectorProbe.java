@@ -49,9 +49,15 @@ final class ConnectorProbe {
   /**
    * Polls one connector.
    *
-   * <p>This method requests the configuration first. A worker that has lost contact with its Connect group still answers a request for the status, but its answer is stale. A request for the configuration fails on such a worker. That failure makes the REST client switch to another worker before the status is requested.
+   * <p>This method requests the configuration first. A worker that has lost contact with its
+   * Connect group still answers a request for the status, but its answer is stale. A request for
+   * the configuration fails on such a worker. That failure makes the REST client switch to another
+   * worker before the status is requested.
    *
-   * <p>The offsets are requested after the configuration and the status. The monitor compares the offsets with the slot's position, and reads that position from the database before it calls this method. If the monitor read the offsets first, the slot could advance between the two readings, and wrongly appear to be ahead of the connector.
+   * <p>The offsets are requested after the configuration and the status. The monitor compares the
+   * offsets with the slot's position, and reads that position from the database before it calls
+   * this method. If the monitor read the offsets first, the slot could advance between the two
+   * readings, and wrongly appear to be ahead of the connector.
    */
   Reading<ConnectSample> read(String connector) {
     return read(connector, true);

@@ -73,7 +73,8 @@ record Discovery(
           found.putIfAbsent(name, new Connector(name, server.name(), null));
         } else if (url.addresses().stream().noneMatch(address -> mayUse(settings, address))) {
           // The connector's address differs from this server's address. Either the connector reads
-          // another server, or it reaches this server under another name. If no connector is found at all, the monitor tells the operator that this one may read the database.
+          // another server, or it reaches this server under another name. If no connector is found
+          // at all, the monitor tells the operator that this one may read the database.
           otherAddress.add(name);
         } else if (ConnectorModel.isReference(
                 settings.host() + settings.port() + settings.database())

@@ -53,7 +53,9 @@ final class OffsetMatches {
 
   /**
    * Records the newest sample of a server, which is the data that one poll has read from that
-   * server. {@link #search} compares the sample with the connectors' offsets. The sample must have been taken before those offsets are read. In a later sample, the slot could already have advanced past the offset of its own connector.
+   * server. {@link #search} compares the sample with the connectors' offsets. The sample must have
+   * been taken before those offsets are read. In a later sample, the slot could already have
+   * advanced past the offset of its own connector.
    */
   void see(String server, ServerSample sample) {
     samples.put(server, sample);

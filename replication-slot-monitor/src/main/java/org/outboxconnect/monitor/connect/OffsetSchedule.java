@@ -14,17 +14,22 @@ import org.outboxconnect.monitor.sample.SlotSample;
  * rarely, because each request makes the Connect worker write several complete configurations to
  * its log.
  *
- * <p>The monitor checks that the connector's offset "fits" the slot. An offset fits if it lies between the slot's confirmed LSN and the end of WAL.
- * While the connector's connection reads the slot, nobody else can recreate or advance the slot, or
- * change the connector's offsets. So an offset that fits keeps fitting until that connection ends,
- * and frequent requests are unnecessary. Not thread-safe.
+ * <p>The monitor checks that the connector's offset "fits" the slot. An offset fits if it lies
+ * between the slot's confirmed LSN and the end of WAL. While the connector's connection reads the
+ * slot, nobody else can recreate or advance the slot, or change the connector's offsets. So an
+ * offset that fits keeps fitting until that connection ends, and frequent requests are unnecessary.
+ * Not thread-safe.
  */
 final class OffsetSchedule {
 
   static final Duration INTERVAL = Duration.ofMinutes(20);
 
   /**
-   * The length of the period that begins when a new connection starts to read the slot. During this period, the monitor requests the offsets at every poll, because the connection may belong to a program other than the connector. In that case, the connector's offset can still fit at first. The monitor can detect the other program only after that program has confirmed an LSN, and so has advanced the slot past the offset.
+   * The length of the period that begins when a new connection starts to read the slot. During this
+   * period, the monitor requests the offsets at every poll, because the connection may belong to a
+   * program other than the connector. In that case, the connector's offset can still fit at first.
+   * The monitor can detect the other program only after that program has confirmed an LSN, and so
+   * has advanced the slot past the offset.
    */
   private static final Duration PROBATION = Duration.ofMinutes(2);
 

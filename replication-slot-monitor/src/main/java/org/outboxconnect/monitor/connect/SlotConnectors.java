@@ -26,7 +26,8 @@ import org.outboxconnect.monitor.verdict.Verdict;
 public final class SlotConnectors {
 
   /**
-   * How long {@link #read()} waits for Kafka Connect. A response that arrives later is used by the next call.
+   * How long {@link #read()} waits for Kafka Connect. A response that arrives later is used by the
+   * next call.
    */
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
@@ -47,9 +48,13 @@ public final class SlotConnectors {
   }
 
   /**
-   * Polls the connectors like {@link #read()}, but first passes {@code sample} to each {@link ClusterWatch}. The sample is the data that was just read from the database server.
- *
- * <p>A {@code ClusterWatch} polls one Connect cluster. It needs the sample if a connector's settings do not show which database the connector reads. The watch then compares the connector's offset with the slots in the sample, to find out whether the connector reads this server.
+   * Polls the connectors like {@link #read()}, but first passes {@code sample} to each {@link
+   * ClusterWatch}. The sample is the data that was just read from the database server.
+   *
+   * <p>A {@code ClusterWatch} polls one Connect cluster. It needs the sample if a connector's
+   * settings do not show which database the connector reads. The watch then compares the
+   * connector's offset with the slots in the sample, to find out whether the connector reads this
+   * server.
    */
   public Map<String, ConnectSample> read(ServerSample sample) {
     clusters.forEach(cluster -> cluster.compareWith(server, sample));
@@ -60,7 +65,10 @@ public final class SlotConnectors {
    * Polls the connectors, and waits at most three seconds. If Kafka Connect has not answered by
    * then, this method returns the states from an earlier poll.
    *
-   * <p>A state from an earlier poll is returned without the connector's offset, because that offset could cause a false warning. The monitor warns of skipped events if a slot is ahead of its connector's offset. The connector may have advanced both its offset and the slot after the earlier poll. The slot is then ahead of the old offset, although nothing was skipped.
+   * <p>A state from an earlier poll is returned without the connector's offset, because that offset
+   * could cause a false warning. The monitor warns of skipped events if a slot is ahead of its
+   * connector's offset. The connector may have advanced both its offset and the slot after the
+   * earlier poll. The slot is then ahead of the old offset, although nothing was skipped.
    *
    * @return the polled state of each connector, by slot name. A state that is more than three poll
    *     intervals old is left out.
@@ -106,7 +114,8 @@ public final class SlotConnectors {
    * Restarts the connectors' failed tasks if restarts are enabled, the backoff has passed, and a
    * restart cannot skip events.
    *
-   * @param slots the monitor's newest assessment of each slot. A restart could skip events if the connector's slot is unknown, missing or lost, or does not match the connector's offset
+   * @param slots the monitor's newest assessment of each slot. A restart could skip events if the
+   *     connector's slot is unknown, missing or lost, or does not match the connector's offset
    */
   public void judged(List<SlotAssessment> slots) {
     for (ClusterWatch cluster : clusters) {

@@ -19,9 +19,9 @@ import org.outboxconnect.monitor.sample.Reading;
  * Restarts the failed tasks of one Kafka Connect cluster, with exponential backoff and a limit on
  * consecutive attempts.
  *
- * <p>A task is never restarted if its slot is lost, missing or ahead of the connector's offsets.
- * If such a task were restarted, it would resume at a later LSN and silently skip events. The task is left
- * failed instead, so that operators can see the problem.
+ * <p>A task is never restarted if its slot is lost, missing or ahead of the connector's offsets. If
+ * such a task were restarted, it would resume at a later LSN and silently skip events. The task is
+ * left failed instead, so that operators can see the problem.
  *
  * <p>Not thread-safe, except for {@link #restarts}.
  */
@@ -54,7 +54,8 @@ final class TaskRestarter {
    * Restarts each failed task of a connector, provided that the task's backoff has elapsed.
    *
    * @param sample the state of the connector and its tasks at the latest poll
-   * @param objection the reason why the connector's tasks must not be restarted; empty if restarts are allowed
+   * @param objection the reason why the connector's tasks must not be restarted; empty if restarts
+   *     are allowed
    * @param now the current time by the monitor's clock
    */
   void consider(ConnectSample sample, Optional<String> objection, Instant now) {

@@ -62,9 +62,10 @@ public final class MonitorServer implements AutoCloseable {
    * @param listen the address; port 0 for any free one
    * @param board supplies the status for each request
    * @param alive whether the monitor is polling; called for each request
-   * @param registry holds the metrics to serve; this method adds the metrics that are computed from the board's status
- * @param clock used to compute the age of the status
- * @throws ListenException if the address can't be used; in that case, no metrics have been added
+   * @param registry holds the metrics to serve; this method adds the metrics that are computed from
+   *     the board's status
+   * @param clock used to compute the age of the status
+   * @throws ListenException if the address can't be used; in that case, no metrics have been added
    *     to the registry
    */
   public static MonitorServer start(
@@ -84,7 +85,8 @@ public final class MonitorServer implements AutoCloseable {
    *
    * @param board supplies the status for each request
    * @param alive whether the monitor is polling; called for each request
-   * @param registry holds the metrics to serve; this method adds the metrics that are computed from the board's status
+   * @param registry holds the metrics to serve; this method adds the metrics that are computed from
+   *     the board's status
    * @param clock used to compute the age of the status
    */
   public void serve(

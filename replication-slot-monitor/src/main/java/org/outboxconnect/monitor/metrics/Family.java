@@ -16,8 +16,11 @@ import org.jspecify.annotations.Nullable;
  * @param type its OpenMetrics type, such as gauge or counter
  * @param unit its unit; null if it has none
  * @param help its help text, a sentence without a full stop
- * @param labels the names of its labels. The OpenMetrics type "state set" has one series for each possible state. For that type, the list includes the label that holds the state.
- * @param lasting whether the family's series are still exported, with their last values, when the recent polls of the monitored server have failed. If false, the series are omitted until a poll succeeds.
+ * @param labels the names of its labels. The OpenMetrics type "state set" has one series for each
+ *     possible state. For that type, the list includes the label that holds the state.
+ * @param lasting whether the family's series are still exported, with their last values, when the
+ *     recent polls of the monitored server have failed. If false, the series are omitted until a
+ *     poll succeeds.
  */
 record Family(
     String name,

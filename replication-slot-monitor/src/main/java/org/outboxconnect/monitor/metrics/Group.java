@@ -25,8 +25,11 @@ import org.jspecify.annotations.Nullable;
  * Defines the metrics about one kind of object, such as a slot or a server. All metrics of a group
  * share the labels that identify the object.
  *
- * <p>An object is <i>stale</i> if its server has not been polled successfully for several polling intervals. A metric that reports a measurement is omitted while the object is stale or the value
- * is unknown. A metric that reports a state, such as whether a slot is lost, keeps its last value while the object is stale. Otherwise, the alert about a lost slot would resolve when the server goes down.
+ * <p>An object is <i>stale</i> if its server has not been polled successfully for several polling
+ * intervals. A metric that reports a measurement is omitted while the object is stale or the value
+ * is unknown. A metric that reports a state, such as whether a slot is lost, keeps its last value
+ * while the object is stale. Otherwise, the alert about a lost slot would resolve when the server
+ * goes down.
  *
  * @param <T> the type of the measured object
  */
@@ -69,7 +72,8 @@ final class Group<T> {
   }
 
   /**
-   * Adds a counter of the monitor's or Connect's actions. The counter keeps its value while the object is stale.
+   * Adds a counter of the monitor's or Connect's actions. The counter keeps its value while the
+   * object is stale.
    */
   Group<T> lastingCounter(String name, String help, Value<T> value) {
     return numbers(family(MetricType.COUNTER, name, null, help, true), value);

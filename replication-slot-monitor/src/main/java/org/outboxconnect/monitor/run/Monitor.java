@@ -32,7 +32,8 @@ import org.outboxconnect.monitor.watch.Expectations;
  * own thread, so that a server that hangs does not delay the other servers. An unreachable server
  * is retried at every interval. Thread-safe.
  *
- * <p>If a <i>history directory</i> is configured, the monitor saves each server's WAL measurements in a file there, so that they survive a restart of the monitor.
+ * <p>If a <i>history directory</i> is configured, the monitor saves each server's WAL measurements
+ * in a file there, so that they survive a restart of the monitor.
  */
 public final class Monitor implements AutoCloseable {
 
@@ -48,7 +49,10 @@ public final class Monitor implements AutoCloseable {
   private final List<Consumer<MonitorStatus>> listeners = new CopyOnWriteArrayList<>();
 
   /**
-   * Counts the users of two shared resources, the Kafka Connect clients and the {@link HistoryFolder}. This object is one user, and each server's polling loop is another. {@link #close} cannot simply close the resources, because a poll can still be running when that method returns. The user that finishes last closes them instead.
+   * Counts the users of two shared resources, the Kafka Connect clients and the {@link
+   * HistoryFolder}. This object is one user, and each server's polling loop is another. {@link
+   * #close} cannot simply close the resources, because a poll can still be running when that method
+   * returns. The user that finishes last closes them instead.
    */
   private final AtomicInteger users;
 
@@ -71,7 +75,8 @@ public final class Monitor implements AutoCloseable {
    */
   public static Monitor start(MonitorConfig config, InstantSource clock) {
     Monitor monitor = new Monitor(config, clock);
-    // Prepare all servers before starting any polling loop. After each poll, a loop reports the status of all servers, so the list of servers must be complete by then.
+    // Prepare all servers before starting any polling loop. After each poll, a loop reports the
+    // status of all servers, so the list of servers must be complete by then.
     List<Runnable> starts = config.servers().stream().map(monitor::prepare).toList();
     starts.forEach(Runnable::run);
     return monitor;
@@ -155,7 +160,8 @@ public final class Monitor implements AutoCloseable {
   }
 
   /**
-   * Checks that the history directory is writable. Unlike {@link #start}, this method does not lock the directory, and leaves no file or directory behind.
+   * Checks that the history directory is writable. Unlike {@link #start}, this method does not lock
+   * the directory, and leaves no file or directory behind.
    *
    * @throws StartException if the history directory is not writable
    */

@@ -5,24 +5,33 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delays the producer while a backlog drains, so that the producer sends larger requests. The effect is that of the producer's setting {@code linger.ms}, but it is limited to backlogs. Without such a delay, the producer sends a few records per request,
- * which triples the broker's CPU time per event.
+ * Delays the producer while a backlog drains, so that the producer sends larger requests. The
+ * effect is that of the producer's setting {@code linger.ms}, but it is limited to backlogs.
+ * Without such a delay, the producer sends a few records per request, which triples the broker's
+ * CPU time per event.
  *
  * <p>When the broker answers a request, the producer's thread reports each record of that request
  * by calling the task's {@code commitRecord}. The thread sends its next request only after those
- * calls have returned. This class makes that thread wait inside {@code commitRecord}, so that more records accumulate for the next request. The producer is never delayed if enough records to fill a request are
- * already waiting for it.
+ * calls have returned. This class makes that thread wait inside {@code commitRecord}, so that more
+ * records accumulate for the next request. The producer is never delayed if enough records to fill
+ * a request are already waiting for it.
  */
 final class Linger {
 
-  /** The number of records from which a poll counts as busy. This class assumes a backlog once consecutive busy polls have returned {@link #RECORDS} records in total. */
+  /**
+   * The number of records from which a poll counts as busy. This class assumes a backlog once
+   * consecutive busy polls have returned {@link #RECORDS} records in total.
+   */
   static final int BUSY_POLL = 64;
 
   /** The number of records that roughly fills one request of the default maximum size. */
   static final int RECORDS = 1_500;
 
   /**
-   * The number of records from which a poll counts as large. While the producer's thread is delayed, it waits for the records of the task's next poll. After a large poll, a slow machine needs more time to complete that next poll. The maximum delay is therefore multiplied by {@link #WAITS_AFTER_LARGE_POLL} after a large poll.
+   * The number of records from which a poll counts as large. While the producer's thread is
+   * delayed, it waits for the records of the task's next poll. After a large poll, a slow machine
+   * needs more time to complete that next poll. The maximum delay is therefore multiplied by {@link
+   * #WAITS_AFTER_LARGE_POLL} after a large poll.
    */
   private static final int LARGE_POLL = 256;
 

@@ -22,9 +22,15 @@ import org.slf4j.LoggerFactory;
  * Restarts a failed CDC task once the problem in the database is fixed or has changed. Connect
  * itself never restarts a failed task, and never updates the error in the task's status.
  *
- * <p>A CDC task checks the database regularly, and fails if those checks keep failing. This class runs the same checks in the connector, which keeps running after its task has failed. If the checks have failed and then pass again, this class restarts the task, so that delivery resumes. If they fail for a different reason than before, it also restarts the task, so that the task's status shows the current error.
+ * <p>A CDC task checks the database regularly, and fails if those checks keep failing. This class
+ * runs the same checks in the connector, which keeps running after its task has failed. If the
+ * checks have failed and then pass again, this class restarts the task, so that delivery resumes.
+ * If they fail for a different reason than before, it also restarts the task, so that the task's
+ * status shows the current error.
  *
- * <p>This class runs the checks once per heartbeat interval, and a task fails only after its checks have failed for two intervals. This class therefore sees every problem that lasts long enough to fail the task.
+ * <p>This class runs the checks once per heartbeat interval, and a task fails only after its checks
+ * have failed for two intervals. This class therefore sees every problem that lasts long enough to
+ * fail the task.
  *
  * <p>After a password change, the running connector still has the old password, so this class
  * cannot log in to run the checks. It then watches the task's offset instead, and restarts the task
@@ -40,7 +46,10 @@ public final class RecoveryWatch implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RecoveryWatch.class);
 
   /**
-   * The number of checks between two reads of the task's offset. This class reads the offset only while its logins are rejected. With the default heartbeat and offset commit intervals, Connect commits a new offset for a working task twice between two reads. If two consecutive reads find the same offset, the task has therefore stalled.
+   * The number of checks between two reads of the task's offset. This class reads the offset only
+   * while its logins are rejected. With the default heartbeat and offset commit intervals, Connect
+   * commits a new offset for a working task twice between two reads. If two consecutive reads find
+   * the same offset, the task has therefore stalled.
    */
   private static final int CHECKS_PER_OFFSET = 30;
 

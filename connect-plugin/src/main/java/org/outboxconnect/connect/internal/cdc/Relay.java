@@ -19,9 +19,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads records from the slot and adds them to the task's gate. The <i>gate</i> is the {@code SendGate}, which queues records until Connect takes them. The reading is done by a {@link Session}, which lasts for one connection to the
- * slot. After each failure, this class decides whether to open a new session or to fail the task.
- * This class does no I/O of its own, and starts no thread.
+ * Reads records from the slot and adds them to the task's gate. The <i>gate</i> is the {@code
+ * SendGate}, which queues records until Connect takes them. The reading is done by a {@link
+ * Session}, which lasts for one connection to the slot. After each failure, this class decides
+ * whether to open a new session or to fail the task. This class does no I/O of its own, and starts
+ * no thread.
  */
 final class Relay {
 
@@ -61,7 +63,10 @@ final class Relay {
   void fillGate(Admission admission) throws InterruptedException {
     Session current = session;
     if (current == null) {
-      // Reconnect only when the backoff is over and Kafka has acknowledged the previous session's records. The next session resumes from the offset that Connect has stored, and that offset covers only acknowledged records. A session that began earlier would send the unacknowledged records again, which exactly-once delivery does not allow.
+      // Reconnect only when the backoff is over and Kafka has acknowledged the previous session's
+      // records. The next session resumes from the offset that Connect has stored, and that offset
+      // covers only acknowledged records. A session that began earlier would send the
+      // unacknowledged records again, which exactly-once delivery does not allow.
       if (ticker.nanos() - nextAttempt >= 0 && lastReceipt.isAcknowledged()) {
         connect();
       } else {
@@ -137,7 +142,10 @@ final class Relay {
    * privilege.
    *
    * <p>The task does not fail at once, for two reasons. First, an operator may be in the middle of
-   * a repair. Second, {@link RecoveryWatch} needs time to see the problem. That class runs the same checks periodically in the connector, and restarts the task after it has seen the checks fail and then pass. If the task failed on a problem that was too brief for {@code RecoveryWatch} to see, the task would not be restarted.
+   * a repair. Second, {@link RecoveryWatch} needs time to see the problem. That class runs the same
+   * checks periodically in the connector, and restarts the task after it has seen the checks fail
+   * and then pass. If the task failed on a problem that was too brief for {@code RecoveryWatch} to
+   * see, the task would not be restarted.
    */
   private boolean hasBeenBlockedTooLong() {
     if (blockedSince == null) {

@@ -25,7 +25,9 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.relay.internal.engine.Refusal;
 
 /**
- * Lets a CDC task's {@link Delivery} get records from the task's {@link Relay}. The {@code Relay} reads the slot, and adds the records to the task's send queue, the {@code SendGate}. The {@code Delivery} hands the queued records to Connect and handles failed sends.
+ * Lets a CDC task's {@link Delivery} get records from the task's {@link Relay}. The {@code Relay}
+ * reads the slot, and adds the records to the task's send queue, the {@code SendGate}. The {@code
+ * Delivery} hands the queued records to Connect and handles failed sends.
  */
 final class RelaySource implements EventSource {
 
@@ -95,8 +97,11 @@ final class RelaySource implements EventSource {
 
   /**
    * Returns the records to send, each with a header that names its payload's format.
- *
- * <p>The result contains all given records, except possibly <i>test events</i>, which {@code outboxctl} writes to check delivery. A test event would block all other events if the producer could not write to its topic. This method therefore leaves a test event out unless the producer is known to be able to write to that topic.
+   *
+   * <p>The result contains all given records, except possibly <i>test events</i>, which {@code
+   * outboxctl} writes to check delivery. A test event would block all other events if the producer
+   * could not write to its topic. This method therefore leaves a test event out unless the producer
+   * is known to be able to write to that topic.
    */
   private List<SourceRecord> admit(List<SourceRecord> records, Delivery delivery)
       throws InterruptedException {
@@ -107,7 +112,9 @@ final class RelaySource implements EventSource {
       }
     }
     // Add the format headers here only if the connector does not park events. With
-    // on.violation=park, the class Triage has already added them. Triage decides whether an event is sent or held. To do so, it validates the event with the rules of the SMT OutboxGuard, and those rules depend on the format headers.
+    // on.violation=park, the class Triage has already added them. Triage decides whether an event
+    // is sent or held. To do so, it validates the event with the rules of the SMT OutboxGuard, and
+    // those rules depend on the format headers.
     if (!parks) {
       admitted.forEach(formats::note);
     }
@@ -116,9 +123,14 @@ final class RelaySource implements EventSource {
 
   /**
    * Receives the outcome of sending a record, and checks whether an SMT has routed the record to an
-   * unexpected topic. A connector that parks events has to know each event's topic before the SMTs run, so it cannot work with an SMT that reroutes records. If the connector parks events and the record has reached an unexpected topic, the next call of {@link #fillGate} therefore fails the task.
+   * unexpected topic. A connector that parks events has to know each event's topic before the SMTs
+   * run, so it cannot work with an SMT that reroutes records. If the connector parks events and the
+   * record has reached an unexpected topic, the next call of {@link #fillGate} therefore fails the
+   * task.
    *
-   * <p>This method does not tell the relay that Kafka has acknowledged the record. Instead, the relay gets a {@code Receipt} for each batch that it adds to the {@code SendGate}, and learns of the acknowledgment from that receipt.
+   * <p>This method does not tell the relay that Kafka has acknowledged the record. Instead, the
+   * relay gets a {@code Receipt} for each batch that it adds to the {@code SendGate}, and learns of
+   * the acknowledgment from that receipt.
    */
   @Override
   public void settled(

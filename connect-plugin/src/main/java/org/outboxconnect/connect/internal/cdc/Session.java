@@ -67,7 +67,9 @@ final class Session implements AutoCloseable {
   private volatile boolean mayConfirm;
 
   /**
-   * Whether the last periodic check of the database was skipped because it could not get a lock. Had the check run, it might have found a reason to keep the slot's WAL. Confirming a position releases WAL, so no position is confirmed to the slot while this field is true.
+   * Whether the last periodic check of the database was skipped because it could not get a lock.
+   * Had the check run, it might have found a reason to keep the slot's WAL. Confirming a position
+   * releases WAL, so no position is confirmed to the slot while this field is true.
    */
   private volatile boolean isCheckSkipped;
 
@@ -96,7 +98,9 @@ final class Session implements AutoCloseable {
     Findings checked = store.register();
     findings = checked;
     store.probes().beginRound();
-    // Throw if the slot is in use. This check has to come before the call of takeSpilled below. That call makes this session the only reader of the spilled changes, and so would end the session of any other task that is still streaming the slot.
+    // Throw if the slot is in use. This check has to come before the call of takeSpilled below.
+    // That call makes this session the only reader of the spilled changes, and so would end the
+    // session of any other task that is still streaming the slot.
     store.slot().idlePosition();
     // If the slot has lost events, for example because it was recreated, restore those events from
     // their safety copies. This is done before streaming, because the lost events precede all
@@ -213,9 +217,12 @@ final class Session implements AutoCloseable {
   }
 
   /**
-   * Notes that the last poll's records have been queued for sending. The receipt later shows whether Kafka has acknowledged those records.
- *
- * <p>A record can come from a table, as a fallback row, a held event or a spilled change. The session deletes it from that table only after Kafka has acknowledged it. Likewise, a heartbeat counts as delivered only after its acknowledgment.
+   * Notes that the last poll's records have been queued for sending. The receipt later shows
+   * whether Kafka has acknowledged those records.
+   *
+   * <p>A record can come from a table, as a fallback row, a held event or a spilled change. The
+   * session deletes it from that table only after Kafka has acknowledged it. Likewise, a heartbeat
+   * counts as delivered only after its acknowledgment.
    */
   void sent(List<SourceRecord> records, Receipt receipt) {
     for (SourceRecord record : records) {
@@ -236,8 +243,11 @@ final class Session implements AutoCloseable {
    * Runs one round of periodic work, in three steps: it checks the database, writes a heartbeat,
    * and restores or deletes safety copies. If a step cannot get a lock, the round ends early,
    * because each step relies on those before it.
- *
- * <p>The writers learn from heartbeats how far Kafka has acknowledged the events. If the rounds keep ending before they write a heartbeat, the writers assume that the relay has fallen behind, and start to store safety copies. Those copies accumulate until a round reaches its third step again.
+   *
+   * <p>The writers learn from heartbeats how far Kafka has acknowledged the events. If the rounds
+   * keep ending before they write a heartbeat, the writers assume that the relay has fallen behind,
+   * and start to store safety copies. Those copies accumulate until a round reaches its third step
+   * again.
    */
   private void heartbeat(long acknowledgedMicros) throws SQLException, InterruptedException {
     isCheckSkipped = !store.runUnlessLocked(this::check);
@@ -307,7 +317,8 @@ final class Session implements AutoCloseable {
 
   /**
    * Confirms to the slot the offset that Connect has stored, but only if this session has created
-   * that offset. An earlier session may have been connected to another server, so its offset may not be a position in this server's WAL.
+   * that offset. An earlier session may have been connected to another server, so its offset may
+   * not be a position in this server's WAL.
    */
   private synchronized void confirm() throws SQLException, InterruptedException {
     Position stored = mayConfirm ? services.storedOffset().get() : Position.NONE;

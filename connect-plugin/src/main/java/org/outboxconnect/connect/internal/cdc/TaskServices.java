@@ -20,8 +20,8 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  * @param storedOffset returns the offset that Connect has stored, or {@link Position#NONE} if no
  *     offset is stored
  * @param threads creates an executor with one thread, which has the given name
- * @param parking the rules and counters that the task uses when it parks an event; null unless the connector is configured with {@code
- *     on.violation=park}
+ * @param parking the rules and counters that the task uses when it parks an event; null unless the
+ *     connector is configured with {@code on.violation=park}
  */
 record TaskServices(
     CdcConfig config,

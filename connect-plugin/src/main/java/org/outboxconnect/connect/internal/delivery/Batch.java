@@ -62,7 +62,10 @@ final class Batch extends AbstractList<SourceRecord> {
    * ends early. An outage is a problem that does not lie in the record itself, so any other record
    * for the topic would have been refused too.
    *
-   * <p>Suppose that record A is refused during an outage, and that the batch continued with record B. That would cause two problems. First, the send of B and each further send could block while the producer waits for metadata. Second, if the outage ended during such a wait, B would reach Kafka before A is sent again.
+   * <p>Suppose that record A is refused during an outage, and that the batch continued with record
+   * B. That would cause two problems. First, the send of B and each further send could block while
+   * the producer waits for metadata. Second, if the outage ended during such a wait, B would reach
+   * Kafka before A is sent again.
    */
   void refused(Refusal latest) {
     refusal = latest;

@@ -37,7 +37,9 @@ import org.slf4j.LoggerFactory;
  * <p>Closing an SMT can close resources that all its instances share, so closing the copy could
  * break the chain that Connect uses. This class therefore keeps the copy until the task stops.
  *
- * <p>A probe runs on a separate thread, so that this class can abandon the probe if it hangs. Later probes then use a new thread and a new copy. The copy is never replaced for any other reason. Thread-safe.
+ * <p>A probe runs on a separate thread, so that this class can abandon the probe if it hangs. Later
+ * probes then use a new thread and a new copy. The copy is never replaced for any other reason.
+ * Thread-safe.
  */
 final class ChainCopies implements ChainProbe {
 
@@ -144,9 +146,13 @@ final class ChainCopies implements ChainProbe {
   }
 
   /**
-   * Passes a record through a copy of the chain. If the copy cannot be created and configured, this method reports no diagnosis. Such a failure says nothing about the record, because the cause may be a plugin that does not allow a second instance.
+   * Passes a record through a copy of the chain. If the copy cannot be created and configured, this
+   * method reports no diagnosis. Such a failure says nothing about the record, because the cause
+   * may be a plugin that does not allow a second instance.
    *
-   * @param soFar receives {@link #HANGS} before the record is tried, and the real diagnosis afterwards. The caller uses the last diagnosis that it has received, so the result is {@code HANGS} if the attempt does not finish in time
+   * @param soFar receives {@link #HANGS} before the record is tried, and the real diagnosis
+   *     afterwards. The caller uses the last diagnosis that it has received, so the result is
+   *     {@code HANGS} if the attempt does not finish in time
    */
   private static void tryOn(ChainCopy copy, SourceRecord record, Consumer<Diagnosis> soFar) {
     GuardHost.setForThread(new GuardHost(true, row -> {}, ""));

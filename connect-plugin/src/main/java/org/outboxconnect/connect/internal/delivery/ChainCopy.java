@@ -73,9 +73,12 @@ final class ChainCopy implements AutoCloseable {
   }
 
   /**
-   * Creates and configures the SMTs and converters that this copy does not have yet. If one of these plugins fails, this method throws, and the next call tries again with a new instance of that plugin.
- *
- * <p>The failed instance is dropped without being closed. All instances of a plugin may share resources, so closing the failed instance could break the instance that Connect is using.
+   * Creates and configures the SMTs and converters that this copy does not have yet. If one of
+   * these plugins fails, this method throws, and the next call tries again with a new instance of
+   * that plugin.
+   *
+   * <p>The failed instance is dropped without being closed. All instances of a plugin may share
+   * resources, so closing the failed instance could break the instance that Connect is using.
    */
   void configure() throws ReflectiveOperationException {
     while (!missing.isEmpty()) {

@@ -8,7 +8,9 @@ import org.jspecify.annotations.Nullable;
  * SMTs modify their input. If the record then fails, the task needs the unmodified record to
  * diagnose or park it, so this class undoes the modifications from the copy.
  *
- * <p>One copy is enough, because the record to diagnose or park is always the last one that Connect has taken. That holds even if the record passes the SMTs and Kafka refuses it later. If Kafka might refuse a record, the task gives Connect no further record until the outcome is known.
+ * <p>One copy is enough, because the record to diagnose or park is always the last one that Connect
+ * has taken. That holds even if the record passes the SMTs and Kafka refuses it later. If Kafka
+ * might refuse a record, the task gives Connect no further record until the outcome is known.
  */
 final class ChainInput {
 

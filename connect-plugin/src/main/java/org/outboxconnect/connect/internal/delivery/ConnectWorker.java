@@ -63,7 +63,9 @@ final class ConnectWorker {
   }
 
   /**
-   * Whether the caller runs on the task's thread. The task's {@code commit} uses this method to detect the end of a Kafka transaction. Only an exactly-once worker calls {@code commit} on the task's thread, and it does so when a transaction has ended.
+   * Whether the caller runs on the task's thread. The task's {@code commit} uses this method to
+   * detect the end of a Kafka transaction. Only an exactly-once worker calls {@code commit} on the
+   * task's thread, and it does so when a transaction has ended.
    */
   boolean isTaskThread() {
     return Thread.currentThread().equals(taskThread);
@@ -111,14 +113,19 @@ final class ConnectWorker {
 
   /**
    * Finds out whether Connect has skipped the current record, by checking the worker's count of
-   * skipped records. This method is called when a record has not reached the producer, and when {@code commitRecord} reports a record without metadata.
+   * skipped records. This method is called when a record has not reached the producer, and when
+   * {@code commitRecord} reports a record without metadata.
    */
   void recordIsUnsent() {
     if (!isTaskThread() || unfinished() == null) {
       return;
     }
     double count = taskErrors.value(SKIPPED);
-    // Normally, the record was skipped if the count has risen since the last check. But suppose that Connect is retrying the record, and cancels the task in the meantime. Every version of Connect then gives up the record. It also removes the metric, so the count cannot show that skip. The record therefore also counts as skipped if there is a sign of a cancellation: the count is missing, the count has fallen, or the producer is closed.
+    // Normally, the record was skipped if the count has risen since the last check. But suppose
+    // that Connect is retrying the record, and cancels the task in the meantime. Every version of
+    // Connect then gives up the record. It also removes the metric, so the count cannot show that
+    // skip. The record therefore also counts as skipped if there is a sign of a cancellation: the
+    // count is missing, the count has fallen, or the producer is closed.
     isCancelled |=
         (Double.isNaN(count) && countsSkipped)
             || count < skippedRecords
@@ -169,7 +176,10 @@ final class ConnectWorker {
     return taskErrors.value("total-record-errors") > taskErrors.value(SKIPPED);
   }
 
-  /** Whether Connect has interrupted the sending of the last batch, which is the list of records that the last poll returned. Connect does that after a retriable error. */
+  /**
+   * Whether Connect has interrupted the sending of the last batch, which is the list of records
+   * that the last poll returned. Connect does that after a retriable error.
+   */
   boolean hasSplitBatch() {
     Batch last = batch;
     return last != null && last.isSplit();
@@ -212,12 +222,18 @@ final class ConnectWorker {
    * Whether Connect has closed the producer, which it does when it has given up waiting for a task.
    */
   boolean hasClosedProducer() {
-    // OutboxInterceptor knows for certain whether the producer is closed. Without the interceptor, check whether the producer's metrics have disappeared, because closing a producer removes them. After a restart of the task, that check can mistake the new producer for a closed one. The old and the new producer use the same metric names, so an old producer that closes late removes the new producer's metrics.
+    // OutboxInterceptor knows for certain whether the producer is closed. Without the interceptor,
+    // check whether the producer's metrics have disappeared, because closing a producer removes
+    // them. After a restart of the task, that check can mistake the new producer for a closed one.
+    // The old and the new producer use the same metric names, so an old producer that closes late
+    // removes the new producer's metrics.
     return link != null ? link.isClosed() : hadMetrics && Double.isNaN(metrics.errors());
   }
 
   /**
-   * Whether the task's thread is blocked in a send to a topic that the producer does not know. This method inspects the thread's stack, because no documented API shows that state unless the producer has {@code OutboxInterceptor}.
+   * Whether the task's thread is blocked in a send to a topic that the producer does not know. This
+   * method inspects the thread's stack, because no documented API shows that state unless the
+   * producer has {@code OutboxInterceptor}.
    */
   boolean isWaitingForMetadata() {
     return hasFrame(frame -> frame.getMethodName().equals("waitOnMetadata"));

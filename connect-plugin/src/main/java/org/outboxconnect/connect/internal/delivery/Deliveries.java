@@ -11,14 +11,19 @@ import org.outboxconnect.connect.internal.delivery.policy.Observation.Passed;
 import org.outboxconnect.connect.internal.delivery.policy.Suspects;
 
 /**
- * Collects evidence of whether this task's SMTs and converters work. An event or a heartbeat that Kafka has acknowledged must have got through them, so this class notes the acknowledgments. It also tracks the <i>skipped</i> events, which Connect has not sent because an SMT or a converter threw an exception. Thread-safe.
+ * Collects evidence of whether this task's SMTs and converters work. An event or a heartbeat that
+ * Kafka has acknowledged must have got through them, so this class notes the acknowledgments. It
+ * also tracks the <i>skipped</i> events, which Connect has not sent because an SMT or a converter
+ * threw an exception. Thread-safe.
  */
 final class Deliveries {
 
   private static final int MAX_TOPICS = 10_000;
 
   /**
-   * The consecutive skipped events of one topic. This record holds the IDs of the events that Connect has skipped since the last delivery to that topic, and the diagnosis of why the last of them failed.
+   * The consecutive skipped events of one topic. This record holds the IDs of the events that
+   * Connect has skipped since the last delivery to that topic, and the diagnosis of why the last of
+   * them failed.
    */
   private record Skips(Set<String> inARow, Diagnosis last) {}
 
@@ -63,7 +68,8 @@ final class Deliveries {
   }
 
   /**
-   * Returns the minimum number of partitions that the topic must have had, judging by the highest partition number to which an event has been delivered.
+   * Returns the minimum number of partitions that the topic must have had, judging by the highest
+   * partition number to which an event has been delivered.
    */
   int provenPartitions(String topic) {
     return highestPartitions.getOrDefault(topic, -1) + 1;

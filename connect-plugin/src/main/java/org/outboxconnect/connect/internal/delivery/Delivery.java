@@ -30,10 +30,14 @@ import org.slf4j.LoggerFactory;
  * on to the new task in a {@link History}. The comments below use these terms:
  *
  * <ul>
- *   <li>A <i>suspect</i> is an event at which an earlier task has failed. The new task may let events of other aggregates go first. Once it has sent the suspect, it sends nothing else until the suspect's outcome is known. If the suspect fails again, the task can therefore park it before a later event of the same aggregate has reached Kafka.
+ *   <li>A <i>suspect</i> is an event at which an earlier task has failed. The new task may let
+ *       events of other aggregates go first. Once it has sent the suspect, it sends nothing else
+ *       until the suspect's outcome is known. If the suspect fails again, the task can therefore
+ *       park it before a later event of the same aggregate has reached Kafka.
  *   <li>A topic is <i>held</i> while all its events have to wait, for example because the topic
  *       does not exist.
- *   <li>To <i>probe</i> an event is to pass it through separate instances of the SMTs and converters as a trial, without sending it; see {@link ChainProbe}.
+ *   <li>To <i>probe</i> an event is to pass it through separate instances of the SMTs and
+ *       converters as a trial, without sending it; see {@link ChainProbe}.
  * </ul>
  */
 public final class Delivery {
@@ -71,9 +75,11 @@ public final class Delivery {
   private final Sending sending;
 
   /**
-   * Creates the delivery, and starts watching for records that Kafka does not acknowledge for a long time.
+   * Creates the delivery, and starts watching for records that Kafka does not acknowledge for a
+   * long time.
    *
-   * @throws ConnectException if the previous task was blocked by a missing topic, and this task is unable to hold that topic. The missing topic would block this task too
+   * @throws ConnectException if the previous task was blocked by a missing topic, and this task is
+   *     unable to hold that topic. The missing topic would block this task too
    */
   Delivery(
       ConnectorModel connector,
@@ -116,7 +122,9 @@ public final class Delivery {
   }
 
   /**
-   * Whether the task can predict each record's final topic before the SMTs have run. For a CDC task with {@code on.violation=park}, the result is always true, whichever SMTs the connector has. Such a task does not tolerate a wrong prediction: it fails if an SMT chooses another topic.
+   * Whether the task can predict each record's final topic before the SMTs have run. For a CDC task
+   * with {@code on.violation=park}, the result is always true, whichever SMTs the connector has.
+   * Such a task does not tolerate a wrong prediction: it fails if an SMT chooses another topic.
    */
   private boolean knowsTopics() {
     return source.resends()
@@ -173,7 +181,8 @@ public final class Delivery {
   }
 
   /**
-   * Returns the {@link Feedback} through which the task tells operators about errors in publishing. Only the task can see those errors.
+   * Returns the {@link Feedback} through which the task tells operators about errors in publishing.
+   * Only the task can see those errors.
    */
   public Feedback reports() {
     return outside.feedback();
@@ -210,9 +219,13 @@ public final class Delivery {
   }
 
   /**
-   * Treats this event as if it had been probed. Call this method for an event that the SMTs may have seen in an earlier task.
- *
- * <p>An event that an SMT drops is normally meant to be filtered out. But an SMT that removes duplicates may drop an undelivered event only because it has seen that event before, in a probe or in an earlier task. So if an SMT drops a probed event, the CDC task parks the event; see {@link ProbedEvents}.
+   * Treats this event as if it had been probed. Call this method for an event that the SMTs may
+   * have seen in an earlier task.
+   *
+   * <p>An event that an SMT drops is normally meant to be filtered out. But an SMT that removes
+   * duplicates may drop an undelivered event only because it has seen that event before, in a probe
+   * or in an earlier task. So if an SMT drops a probed event, the CDC task parks the event; see
+   * {@link ProbedEvents}.
    */
   public void noteProbed(SourceRecord record) {
     probed.add(record);
@@ -231,7 +244,9 @@ public final class Delivery {
    * before it sends to the topic. The task always asks about a topic that has stopped an earlier
    * task.
    *
-   * <p>If the connector has SMTs, the task asks only about the topics that have stopped an earlier task. An SMT may change a record's topic, so any other topic that a record names before the SMTs may never be written to.
+   * <p>If the connector has SMTs, the task asks only about the topics that have stopped an earlier
+   * task. An SMT may change a record's topic, so any other topic that a record names before the
+   * SMTs may never be written to.
    *
    * <p>If the connector has no SMTs, the task asks about all topics in two cases:
    *
@@ -259,7 +274,9 @@ public final class Delivery {
    * reported as an error.
    */
   public boolean admitsTestEvent(SourceRecord record) throws InterruptedException {
-    // The task can check the topic only through the producer's OutboxInterceptor. If the connector's settings do not list that interceptor, outboxctl has made its own check with the broker, so the task admits the event unchecked.
+    // The task can check the topic only through the producer's OutboxInterceptor. If the
+    // connector's settings do not list that interceptor, outboxctl has made its own check with the
+    // broker, so the task admits the event unchecked.
     if (worker.link == null
         ? !connector.hasOutboxInterceptor()
         : worker.link.topics().canWrite(inspector.topic(record))) {
@@ -278,7 +295,8 @@ public final class Delivery {
   /** The records that Connect is to send next, which may be none. */
   @SuppressWarnings("try") // The resource is never referenced, because it only has to be closed.
   public List<SourceRecord> poll() throws InterruptedException {
-    // Connect can interrupt its work on a batch after a retriable error. The trace context of the event that Connect handled last is then still current on this thread, so end that context.
+    // Connect can interrupt its work on a batch after a retriable error. The trace context of the
+    // event that Connect handled last is then still current on this thread, so end that context.
     WriterTrace.leave();
     try (Scope untraced = JavaAgent.untraced()) {
       return nextRecords();
@@ -292,7 +310,10 @@ public final class Delivery {
     // transaction that contains a record, which may never come. So this method calls commitRecord
     // itself, for the records that are still in flight although their transaction has ended.
     List<SourceRecord> dropped = gate.beginPoll();
-    // The list "dropped" can be wrong. Suppose that Connect interrupts a batch after a retriable error, and that the task is then paused. Connect commits the transaction before it has sent the rest of the batch. The unsent records are then in the list, although no SMT has dropped them. So do not call commitRecord after an interrupted batch.
+    // The list "dropped" can be wrong. Suppose that Connect interrupts a batch after a retriable
+    // error, and that the task is then paused. Connect commits the transaction before it has sent
+    // the rest of the batch. The unsent records are then in the list, although no SMT has dropped
+    // them. So do not call commitRecord after an interrupted batch.
     if (!worker.hasSplitBatch()) {
       dropped.forEach(record -> commitRecord(record, null));
     }

@@ -60,7 +60,8 @@ public interface EventInspector {
   }
 
   /**
-   * Returns the event's outbox table as {@code schema.table}. The result is null if the task relays only one table, or does not know which table the event is from.
+   * Returns the event's outbox table as {@code schema.table}. The result is null if the task relays
+   * only one table, or does not know which table the event is from.
    */
   default @Nullable String table(SourceRecord record) {
     return null;

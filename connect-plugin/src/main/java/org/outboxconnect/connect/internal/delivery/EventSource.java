@@ -10,7 +10,9 @@ import org.outboxconnect.relay.internal.engine.Refusal;
 public interface EventSource {
 
   /**
-   * Adds records to the {@link SendGate}. The gate is the queue from which the task hands records to Kafka Connect. Returns whether the gate may release records in the current poll. This method can wait briefly.
+   * Adds records to the {@link SendGate}. The gate is the queue from which the task hands records
+   * to Kafka Connect. Returns whether the gate may release records in the current poll. This method
+   * can wait briefly.
    */
   boolean fillGate() throws InterruptedException;
 
@@ -30,7 +32,10 @@ public interface EventSource {
   boolean resends();
 
   /**
-   * Returns how the record's event would be retried if the task parked it. The result is {@code TEMPORARY} if the relay would retry the event automatically, and {@code FINAL} if only an operator could retry it. The result is {@code REPEATED} if the event is parked already, and the record is an automatic retry of that event.
+   * Returns how the record's event would be retried if the task parked it. The result is {@code
+   * TEMPORARY} if the relay would retry the event automatically, and {@code FINAL} if only an
+   * operator could retry it. The result is {@code REPEATED} if the event is parked already, and the
+   * record is an automatic retry of that event.
    */
   Parking parkingOf(SourceRecord record);
 
@@ -48,7 +53,12 @@ public interface EventSource {
    * Parks an event that an SMT may have dropped by mistake. Only the later events of the same
    * aggregate wait for the parked event.
    *
-   * <p>Such a mistake can be caused by a trial run. After an event has failed, the task can pass it through a second instance of each SMT as a trial, without sending it (see {@link ChainProbe}). Suppose that an SMT removes duplicates, and that its instances share a store of the IDs that they have seen. The trial run adds the event's ID to that store. When the task later tries to send the event, the SMT takes it for a duplicate and drops it. Unless the event is parked, it is lost.
+   * <p>Such a mistake can be caused by a trial run. After an event has failed, the task can pass it
+   * through a second instance of each SMT as a trial, without sending it (see {@link ChainProbe}).
+   * Suppose that an SMT removes duplicates, and that its instances share a store of the IDs that
+   * they have seen. The trial run adds the event's ID to that store. When the task later tries to
+   * send the event, the SMT takes it for a duplicate and drops it. Unless the event is parked, it
+   * is lost.
    *
    * <p>A relay that {@link #resends} does not need this call and never gets it, because such a
    * relay parks every event that an SMT keeps dropping.

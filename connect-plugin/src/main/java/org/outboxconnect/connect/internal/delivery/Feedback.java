@@ -50,7 +50,10 @@ public final class Feedback {
   }
 
   /**
-   * Records that Kafka has refused a record. This method counts a publish error, and also increments a separate counter of refusals. The task compares that counter with the producer's own error metric, which may include the same refusals. If the metric is higher, the producer has had errors that the task has not reported yet.
+   * Records that Kafka has refused a record. This method counts a publish error, and also
+   * increments a separate counter of refusals. The task compares that counter with the producer's
+   * own error metric, which may include the same refusals. If the metric is higher, the producer
+   * has had errors that the task has not reported yet.
    */
   public void refusal(String cause) {
     refusals.incrementAndGet();

@@ -15,20 +15,28 @@ import org.outboxconnect.connect.internal.delivery.policy.History.Origin;
 import org.outboxconnect.connect.internal.delivery.policy.Suspects;
 
 /**
- * Converts between a {@link History} and a {@link RestartRequest}. The history is what earlier tasks have learned about their failures. A task that needs a restart writes the history into a request, and sends the request to its connector. The connector passes the request on to the restarted task, which reads the history from it.
+ * Converts between a {@link History} and a {@link RestartRequest}. The history is what earlier
+ * tasks have learned about their failures. A task that needs a restart writes the history into a
+ * request, and sends the request to its connector. The connector passes the request on to the
+ * restarted task, which reads the history from it.
  *
  * <p>During an upgrade, a connector and its tasks can be of different releases. The history must
- * therefore pass through an older connector, and must not confuse an older task. This class stores the history in the request's field {@code topics}, because older connectors pass that field on unchanged. It always sets the request's field {@code reason} to {@code METRICS} or {@code NEW_PRODUCER}, because older tasks then ignore {@code topics}.
+ * therefore pass through an older connector, and must not confuse an older task. This class stores
+ * the history in the request's field {@code topics}, because older connectors pass that field on
+ * unchanged. It always sets the request's field {@code reason} to {@code METRICS} or {@code
+ * NEW_PRODUCER}, because older tasks then ignore {@code topics}.
  *
- * <p>The field {@code topics} is a comma-separated list. It begins with the word {@code history} and the number of
- * tasks in a row that have failed. Each further item has one of three forms:
+ * <p>The field {@code topics} is a comma-separated list. It begins with the word {@code history}
+ * and the number of tasks in a row that have failed. Each further item has one of three forms:
  *
  * <ul>
  *   <li>{@code diagnosed-EVENT} names an event that a task has run through a copy of the SMTs, to
  *       find out why the event failed.
  *   <li>{@code suspect-TOPIC-EVENT} names a <i>suspect</i>, which is an event at which an earlier
  *       task has failed.
- *   <li>{@code FAULT-MILLIS-REPLICAS-TOPIC} is a {@link Note} about a topic's fault. It gives the kind of fault and its time. REPLICAS is a number of in-sync replicas that has proved too low for writing to the topic, or 0 if no such number is known.
+ *   <li>{@code FAULT-MILLIS-REPLICAS-TOPIC} is a {@link Note} about a topic's fault. It gives the
+ *       kind of fault and its time. REPLICAS is a number of in-sync replicas that has proved too
+ *       low for writing to the topic, or 0 if no such number is known.
  * </ul>
  */
 final class HistoryText {
@@ -47,14 +55,19 @@ final class HistoryText {
   private static final Pattern RELEASED_SUSPECTS = Pattern.compile("\\d{1,2},[A-Z]+(,\\w+,\\w+)*");
 
   /**
-   * The age of a request at which {@link #read} starts to ignore the request's suspects and its number of failures. The connector keeps passing the same request to its tasks until the connector itself restarts. Without this limit, a task that starts much later would still act on failures that happened long ago.
+   * The age of a request at which {@link #read} starts to ignore the request's suspects and its
+   * number of failures. The connector keeps passing the same request to its tasks until the
+   * connector itself restarts. Without this limit, a task that starts much later would still act on
+   * failures that happened long ago.
    */
   private static final long SUSPECT_MILLIS = 600_000;
 
   private static final int MAX_SUSPECTS = 50;
 
   /**
-   * The length limit of the history's text. A task sends its request to the connector in a PostgreSQL notification, which has at most 8,000 bytes. The history gets only a part of that space, because the request also lists each topic's limit on bytes in flight.
+   * The length limit of the history's text. A task sends its request to the connector in a
+   * PostgreSQL notification, which has at most 8,000 bytes. The history gets only a part of that
+   * space, because the request also lists each topic's limit on bytes in flight.
    */
   private static final int MAX_CHARACTERS = 3_500;
 

@@ -14,15 +14,20 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.delivery.TopicLimits.Shape;
 
 /**
- * The records that the task has handed to Connect, and that have no outcome yet. Each record first waits in the task's send queue, the {@link SendGate}, until the gate <i>releases</i> it to Connect. A record has an outcome once Kafka has
- * acknowledged or refused it, or an SMT has dropped it.
+ * The records that the task has handed to Connect, and that have no outcome yet. Each record first
+ * waits in the task's send queue, the {@link SendGate}, until the gate <i>releases</i> it to
+ * Connect. A record has an outcome once Kafka has acknowledged or refused it, or an SMT has dropped
+ * it.
  *
  * <p>A record is removed as soon as it has an outcome. The removal does not wait for the outcomes
  * of earlier records, because those records can stay in the producer for hours. Not thread-safe.
  */
 final class InFlight {
 
-  /** A record that has been added to the gate. Entries are compared by identity, because two records can be equal. */
+  /**
+   * A record that has been added to the gate. Entries are compared by identity, because two records
+   * can be equal.
+   */
   static final class Entry {
     final SourceRecord record;
     final Shape shape;

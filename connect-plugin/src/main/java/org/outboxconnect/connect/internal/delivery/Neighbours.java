@@ -14,10 +14,15 @@ import org.jspecify.annotations.Nullable;
  * <p>The first kind is an event of the same topic. A refusal from Kafka names only the topic, so it
  * would not show which of the two events was refused.
  *
- * <p>The second kind is an event of the same aggregate. Once an aggregate has a parked event, the relay makes every event that it reads for that aggregate wait behind the parked event. Suppose that event A is still in flight when the later event B is parked. The delivery of A then fails, so the relay reads A again. A would wait behind B, although A has to be delivered first.
+ * <p>The second kind is an event of the same aggregate. Once an aggregate has a parked event, the
+ * relay makes every event that it reads for that aggregate wait behind the parked event. Suppose
+ * that event A is still in flight when the later event B is parked. The delivery of A then fails,
+ * so the relay reads A again. A would wait behind B, although A has to be delivered first.
  *
- * @param heartbeatTopic the topic of the relay's heartbeat records; null if the relay sends no heartbeats
- * @param knowsTopics whether the task can predict each record's final topic. If false, an SMT may route any two events to the same topic, so no earlier event may be in flight
+ * @param heartbeatTopic the topic of the relay's heartbeat records; null if the relay sends no
+ *     heartbeats
+ * @param knowsTopics whether the task can predict each record's final topic. If false, an SMT may
+ *     route any two events to the same topic, so no earlier event may be in flight
  */
 record Neighbours(@Nullable String heartbeatTopic, boolean knowsTopics) {
 

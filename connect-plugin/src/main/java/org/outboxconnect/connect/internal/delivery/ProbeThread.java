@@ -29,7 +29,10 @@ final class ProbeThread {
     this.copy = new ChainCopy(connector);
   }
 
-  /** Runs a job, and waits at most {@code maxMillis} for it to finish. A job that hangs keeps the thread busy. */
+  /**
+   * Runs a job, and waits at most {@code maxMillis} for it to finish. A job that hangs keeps the
+   * thread busy.
+   */
   void runAndWait(Consumer<ChainCopy> job, long maxMillis) {
     try {
       Future<?> running = thread.submit(() -> job.accept(copy));
@@ -38,7 +41,9 @@ final class ProbeThread {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | RejectedExecutionException | TimeoutException reportedByTheJob) {
-      // Ignore the exception. A caller that needs a result gives the job a variable that holds a default result, and the job updates that variable as it proceeds. If the job fails, is rejected or times out, the caller uses the variable's latest value.
+      // Ignore the exception. A caller that needs a result gives the job a variable that holds a
+      // default result, and the job updates that variable as it proceeds. If the job fails, is
+      // rejected or times out, the caller uses the variable's latest value.
     }
   }
 
@@ -47,7 +52,12 @@ final class ProbeThread {
   }
 
   /**
-   * Closes the copy and ends the thread. <p>If a job is still hanging, this method leaves the copy open. A call of the copy's {@code close} would have to wait behind that job, so it could run much later, when the connector's next task has already started. The call could then release resources that the new task's SMTs also use.
+   * Closes the copy and ends the thread.
+   *
+   * <p>If a job is still hanging, this method leaves the copy open. A call of the copy's {@code
+   * close} would have to wait behind that job, so it could run much later, when the connector's
+   * next task has already started. The call could then release resources that the new task's SMTs
+   * also use.
    */
   void close(long maxMillis) {
     if (!isBusy()) {

@@ -6,9 +6,14 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.delivery.policy.History;
 
 /**
- * The undelivered events that have been <i>probed</i>: a {@link ChainProbe} has passed them through the SMTs as a trial, without sending them. These trials are unrelated to the CDC relay's probe rows.
+ * The undelivered events that have been <i>probed</i>: a {@link ChainProbe} has passed them through
+ * the SMTs as a trial, without sending them. These trials are unrelated to the CDC relay's probe
+ * rows.
  *
- * <p>Normally, an event that an SMT drops is meant to be filtered out. But suppose that the connector has an SMT that removes duplicates. That SMT may record an event as seen during the trial, and then drop the real delivery as a duplicate. So if an SMT drops a probed event, the CDC task parks the event instead of losing it.
+ * <p>Normally, an event that an SMT drops is meant to be filtered out. But suppose that the
+ * connector has an SMT that removes duplicates. That SMT may record an event as seen during the
+ * trial, and then drop the real delivery as a duplicate. So if an SMT drops a probed event, the CDC
+ * task parks the event instead of losing it.
  *
  * <p>Thread-safe.
  */
@@ -17,7 +22,8 @@ final class ProbedEvents {
   private final EventInspector inspector;
 
   /**
-   * The hashes of the probed events' IDs. The set needs no size limit, because it cannot have more entries than the number of events that have been parked.
+   * The hashes of the probed events' IDs. The set needs no size limit, because it cannot have more
+   * entries than the number of events that have been parked.
    */
   private final Set<String> idHashes = ConcurrentHashMap.newKeySet();
 

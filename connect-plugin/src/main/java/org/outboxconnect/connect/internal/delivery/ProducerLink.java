@@ -9,9 +9,14 @@ import org.outboxconnect.relay.internal.engine.Refusal;
 import org.outboxconnect.relay.internal.kafka.TopicAdmin;
 
 /**
- * Lets a task observe its Kafka producer. {@code OutboxInterceptor} runs inside the producer, and records the producer's settings, sends and errors in this object. The task reads them from here.
+ * Lets a task observe its Kafka producer. {@code OutboxInterceptor} runs inside the producer, and
+ * records the producer's settings, sends and errors in this object. The task reads them from here.
  *
- * <p>The task and the interceptor first have to find each other. Connect gives a task no access to its producer. The client ID does not identify the task's producer either, because the worker may give all producers the same client ID. But Connect creates the task and then its producer on the same thread. The task therefore leaves a {@link Claim} in a thread-local variable. The interceptor finds the claim, and stores the producer's link in it; see
+ * <p>The task and the interceptor first have to find each other. Connect gives a task no access to
+ * its producer. The client ID does not identify the task's producer either, because the worker may
+ * give all producers the same client ID. But Connect creates the task and then its producer on the
+ * same thread. The task therefore leaves a {@link Claim} in a thread-local variable. The
+ * interceptor finds the claim, and stores the producer's link in it; see
  * docs/development/rationale.md#what-does-the-task-infer-about-connect.
  */
 public final class ProducerLink implements AutoCloseable {
@@ -29,7 +34,8 @@ public final class ProducerLink implements AutoCloseable {
     private Claim() {}
 
     /**
-     * Returns the producer's link. The result is null until the task starts. It stays null if the producer has no {@code OutboxInterceptor}.
+     * Returns the producer's link. The result is null until the task starts. It stays null if the
+     * producer has no {@code OutboxInterceptor}.
      */
     @Nullable ProducerLink link() {
       return link;
@@ -92,7 +98,10 @@ public final class ProducerLink implements AutoCloseable {
     hasSent = false;
   }
 
-  /** Whether the current record has reached the producer. The current record is the one that Connect has most recently begun to process. */
+  /**
+   * Whether the current record has reached the producer. The current record is the one that Connect
+   * has most recently begun to process.
+   */
   boolean hasSentRecord() {
     return hasSent;
   }
@@ -152,14 +161,20 @@ public final class ProducerLink implements AutoCloseable {
   }
 
   /**
-   * Stops waiting for the error of an unexplained refusal (see {@link #takeRefusal}). If the refusal is still unexplained when a new batch begins, its record was dropped without an error. Without this call, {@link #failed} would add an unrelated error from the new batch to that refusal.
+   * Stops waiting for the error of an unexplained refusal (see {@link #takeRefusal}). If the
+   * refusal is still unexplained when a new batch begins, its record was dropped without an error.
+   * Without this call, {@link #failed} would add an unrelated error from the new batch to that
+   * refusal.
    */
   void batchBegins() {
     unexplained = null;
   }
 
   /**
-   * Returns the send error for which Connect fails the task, as a refusal. After a send error, Connect either reports the record to {@code commitRecord} or fails the task. So the fatal error is the one whose record Connect has not reported. This class calls it the <i>unreported</i> error.
+   * Returns the send error for which Connect fails the task, as a refusal. After a send error,
+   * Connect either reports the record to {@code commitRecord} or fails the task. So the fatal error
+   * is the one whose record Connect has not reported. This class calls it the <i>unreported</i>
+   * error.
    */
   Refusal fatal() {
     return Refusal.of(unreported);
@@ -178,7 +193,9 @@ public final class ProducerLink implements AutoCloseable {
   }
 
   /**
-   * Returns the refusal that has caused the task to fail, if that refusal concerns one topic or one of its records. After one record is refused, the other records of its batch fail with errors of their own. This class therefore keeps the first refusal separately from the latest error.
+   * Returns the refusal that has caused the task to fail, if that refusal concerns one topic or one
+   * of its records. After one record is refused, the other records of its batch fail with errors of
+   * their own. This class therefore keeps the first refusal separately from the latest error.
    */
   @Nullable Refused refused() {
     return refused;

@@ -7,7 +7,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Shows whether Kafka has acknowledged a batch of records. Thread-safe.
  *
- * <p>The {@link SendGate} is the send queue of the connector's task. The gate returns a receipt for each batch that a caller adds. The receipt is the only way for that caller to learn that Kafka has the records. Besides events, a batch can contain heartbeat records.
+ * <p>The {@link SendGate} is the send queue of the connector's task. The gate returns a receipt for
+ * each batch that a caller adds. The receipt is the only way for that caller to learn that Kafka
+ * has the records. Besides events, a batch can contain heartbeat records.
  *
  * <p>A receipt also covers all events that were added before its batch, unless a method says
  * otherwise. A record that an SMT has dropped counts as acknowledged.
@@ -45,7 +47,8 @@ public final class Receipt {
 
   /**
    * Like {@link #isAcknowledged}, but Kafka must also have acknowledged the heartbeat records up to
-   * this batch. The difference matters for source offsets: while a heartbeat is unacknowledged, Connect does not store the offset of any later record.
+   * this batch. The difference matters for source offsets: while a heartbeat is unacknowledged,
+   * Connect does not store the offset of any later record.
    */
   public boolean isAcknowledgedWithHeartbeats() {
     return gate == null || gate.hasSettled(end);

@@ -16,7 +16,9 @@ import org.outboxconnect.connect.internal.CheckedStruct;
 /**
  * Makes deep copies of records. An SMT should not change its input, but some SMTs do. Suppose that
  * one SMT changes a record, and that a later SMT then fails. Without a copy, the connector's task
- * would have only the changed event. The task would park the changed event instead of the original, and would also pass the changed event to the SMTs in a retry. Each retry would then change the event once more.
+ * would have only the changed event. The task would park the changed event instead of the original,
+ * and would also pass the changed event to the SMTs in a retry. Each retry would then change the
+ * event once more.
  */
 final class RecordCopies {
 

@@ -8,14 +8,16 @@ import java.util.regex.Pattern;
 /**
  * The message with which restarted tasks tell their connector that Connect has started them.
  *
- * <p>A task asks its connector for a restart with a {@link RestartRequest}. The connector then puts the request and an ID for the restart into the settings of its tasks. This change of the settings makes Connect restart the tasks.
- * Connect may fail to create a new task, so the connector repeats the restart until the tasks
- * answer with this message (see {@link StandingRestart}). Connectors of earlier releases ignore the
- * message.
+ * <p>A task asks its connector for a restart with a {@link RestartRequest}. The connector then puts
+ * the request and an ID for the restart into the settings of its tasks. This change of the settings
+ * makes Connect restart the tasks. Connect may fail to create a new task, so the connector repeats
+ * the restart until the tasks answer with this message (see {@link StandingRestart}). Connectors of
+ * earlier releases ignore the message.
  *
  * @param requestMillis the time of the {@link RestartRequest} that the connector has put into the
  *     tasks' settings, or 0 if the settings contain no request
- * @param restartId the restart's ID in the tasks' settings, or 0 if the connector is of release 0.7.0, which sets no ID
+ * @param restartId the restart's ID in the tasks' settings, or 0 if the connector is of release
+ *     0.7.0, which sets no ID
  * @param tasks a bit set of the tasks that are answering, in which bit n stands for the task with
  *     index n
  */

@@ -47,8 +47,12 @@ public final class RestartChannel implements AutoCloseable {
 
   /**
    * The prefix of a reply. A reply tells the sender to stop repeating its message.
- *
- * <p>The connector's worker can die in the middle of a restart. The sender of a request therefore has to keep repeating it until the restart is complete. For this purpose, {@link #send} marks each request as <i>standing</i>, which tells the connector to reply only after the restarted tasks have answered. A connector of release 0.7.0 ignores that mark, and replies as soon as it gets the request.
+   *
+   * <p>The connector's worker can die in the middle of a restart. The sender of a request therefore
+   * has to keep repeating it until the restart is complete. For this purpose, {@link #send} marks
+   * each request as <i>standing</i>, which tells the connector to reply only after the restarted
+   * tasks have answered. A connector of release 0.7.0 ignores that mark, and replies as soon as it
+   * gets the request.
    */
   private static final String RECEIVED = "received ";
 
@@ -161,7 +165,10 @@ public final class RestartChannel implements AutoCloseable {
   }
 
   /**
-   * Sends a task's answer in the background, to tell the connector that Connect has started the task. When the connector restarts its tasks, it puts an ID for that restart into their settings. If the settings have no such ID, the connector expects no answer, and nothing is sent.
+   * Sends a task's answer in the background, to tell the connector that Connect has started the
+   * task. When the connector restarts its tasks, it puts an ID for that restart into their
+   * settings. If the settings have no such ID, the connector expects no answer, and nothing is
+   * sent.
    */
   public void answer(Map<String, String> taskSettings, int task) {
     RestartAnswer.of(taskSettings, task)

@@ -13,9 +13,13 @@ import org.jspecify.annotations.Nullable;
  * <i>successor</i>, which is the task that replaces it. The task sends the request to the connector
  * as text, and the connector passes it to the successor as a task setting.
  *
- * @param atMillis the time of the request. Connect restarts a task whose configuration has changed. The time makes each request differ from the previous one, so that each request causes a restart
- * @param topics what earlier tasks have learned about their failures. Despite its name, this comma-separated list does not consist of topic names; {@link HistoryText} describes its items
- * @param windows the window of each topic. A window is the maximum number of bytes that may have been sent to the topic without being acknowledged yet
+ * @param atMillis the time of the request. Connect restarts a task whose configuration has changed.
+ *     The time makes each request differ from the previous one, so that each request causes a
+ *     restart
+ * @param topics what earlier tasks have learned about their failures. Despite its name, this
+ *     comma-separated list does not consist of topic names; {@link HistoryText} describes its items
+ * @param windows the window of each topic. A window is the maximum number of bytes that may have
+ *     been sent to the topic without being acknowledged yet
  */
 record RestartRequest(Reason reason, long atMillis, String topics, Map<String, Long> windows) {
 
@@ -82,7 +86,9 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
   }
 
   /**
-   * Whether the request is repeated until it is answered. Tasks of release 0.7.0 send no answers, and the successor of such a task probably runs the same release. A request from a task of that release would thus probably never be answered, so the result is false for such a request.
+   * Whether the request is repeated until it is answered. Tasks of release 0.7.0 send no answers,
+   * and the successor of such a task probably runs the same release. A request from a task of that
+   * release would thus probably never be answered, so the result is false for such a request.
    */
   boolean stands() {
     return topics.endsWith(STANDS);

@@ -27,10 +27,15 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  * until it is <i>settled</i>, which means that its outcome is known. The gate never reorders
  * records, because Connect commits offsets in the order of sending.
  *
- * <p>When Kafka refuses a record, the producer goes on sending later records, and the task is not told which record was refused. So if a topic might refuse a record, the gate sends that record <i>alone</i>: it releases no later record until that record is settled. No later record can then reach Kafka first, and the task can tell which record a refusal refers to.
+ * <p>When Kafka refuses a record, the producer goes on sending later records, and the task is not
+ * told which record was refused. So if a topic might refuse a record, the gate sends that record
+ * <i>alone</i>: it releases no later record until that record is settled. No later record can then
+ * reach Kafka first, and the task can tell which record a refusal refers to.
  *
  * <p>Before the gate sends a record alone, it normally waits until all earlier records are settled.
- * It stops waiting early if two conditions hold. First, every record in flight was released at least a second ago. Second, no event in flight has the same topic or the same aggregate as the record to be sent alone. {@link Neighbours} explains the second condition.
+ * It stops waiting early if two conditions hold. First, every record in flight was released at
+ * least a second ago. Second, no event in flight has the same topic or the same aggregate as the
+ * record to be sent alone. {@link Neighbours} explains the second condition.
  *
  * <p>A topic can also have a <i>window</i>, which is a limit on the topic's bytes in flight. The
  * window thereby limits the size of the producer's batches.
@@ -67,7 +72,10 @@ public final class SendGate {
 
   /**
    * @param windows the maximum number of bytes in flight for each topic that has a window
-   * @param quarantineTopics the topics to which invalid events are diverted. When Kafka accepts a record that was sent alone, the gate normally concludes that the event's topic accepts records of that size. The gate does not draw this conclusion if the record has gone to a quarantine topic instead of the event's topic.
+   * @param quarantineTopics the topics to which invalid events are diverted. When Kafka accepts a
+   *     record that was sent alone, the gate normally concludes that the event's topic accepts
+   *     records of that size. The gate does not draw this conclusion if the record has gone to a
+   *     quarantine topic instead of the event's topic.
    * @param enabled if false, the gate releases all records at once, without sending any alone or
    *     applying windows
    */
@@ -95,9 +103,11 @@ public final class SendGate {
   }
 
   /**
-   * Selects additional records to send alone. The gate continues to send a record alone if its topic might refuse it, for example because of its size.
+   * Selects additional records to send alone. The gate continues to send a record alone if its
+   * topic might refuse it, for example because of its size.
    *
-   * @param suspects selects individual records, such as the event that an earlier task was sending when it failed
+   * @param suspects selects individual records, such as the event that an earlier task was sending
+   *     when it failed
    * @param refusingTopics the topics that have recently refused a record. Their next records are
    *     sent alone, so that another refusal identifies the refused record
    */
@@ -256,7 +266,10 @@ public final class SendGate {
   }
 
   /**
-   * Puts the last {@code count} released records back at the head of the queue. Call this method for records that were released, but that Connect has not received. A poll returns its records as a {@link Batch}, and Connect takes them from the batch's iterator. That iterator can stop before the last record, for example after an SMT has failed.
+   * Puts the last {@code count} released records back at the head of the queue. Call this method
+   * for records that were released, but that Connect has not received. A poll returns its records
+   * as a {@link Batch}, and Connect takes them from the batch's iterator. That iterator can stop
+   * before the last record, for example after an SMT has failed.
    */
   synchronized void takeBack(int count) {
     for (int left = count; left > 0; left--) {
@@ -277,7 +290,8 @@ public final class SendGate {
   /**
    * Notes that a record's outcome is known, so that the record is not in flight any more.
    *
-   * @param metadata Kafka's acknowledgment of the record; null if Kafka refused the record, or an SMT dropped it
+   * @param metadata Kafka's acknowledgment of the record; null if Kafka refused the record, or an
+   *     SMT dropped it
    */
   synchronized void settle(SourceRecord record, @Nullable RecordMetadata metadata) {
     Entry entry = inFlight.remove(record);
@@ -325,7 +339,10 @@ public final class SendGate {
     if (alone == null || refusingTopic.equals(neighbours.heartbeatTopic())) {
       return null;
     }
-    // Let A be the event that was sent alone. If A is the only event in flight, Kafka must have refused A. The topics need not match, because an SMT may have changed A's topic. If earlier events are still in flight, their topics differ from A's, or the gate would not have released A. Kafka has then refused A only if A's topic is refusingTopic.
+    // Let A be the event that was sent alone. If A is the only event in flight, Kafka must have
+    // refused A. The topics need not match, because an SMT may have changed A's topic. If earlier
+    // events are still in flight, their topics differ from A's, or the gate would not have released
+    // A. Kafka has then refused A only if A's topic is refusingTopic.
     boolean isRefused =
         inFlight.eventsBefore(alone).isEmpty()
             || refusingTopic.equals(inspector.topic(alone.record));

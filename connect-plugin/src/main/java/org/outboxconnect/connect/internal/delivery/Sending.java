@@ -27,11 +27,13 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  * without an exception.
  *
  * <p>To find out why a record has failed, the task runs the record through a copy of the SMTs and
- * converters, without sending it. Such a trial run is called a <i>probe</i> here (see {@link ChainProbe}). It is unrelated to the CDC relay's probe rows.
+ * converters, without sending it. Such a trial run is called a <i>probe</i> here (see {@link
+ * ChainProbe}). It is unrelated to the CDC relay's probe rows.
  *
- * <p>A probe can have a side effect. Suppose that an SMT removes duplicates, and stores
- * the event's ID during the probe. When the task later sends the event, the SMT finds that ID and
- * drops the event. To keep such an event from being lost, the CDC relay's task stops with an error whenever an SMT drops a record after a probe. The event is then parked.
+ * <p>A probe can have a side effect. Suppose that an SMT removes duplicates, and stores the event's
+ * ID during the probe. When the task later sends the event, the SMT finds that ID and drops the
+ * event. To keep such an event from being lost, the CDC relay's task stops with an error whenever
+ * an SMT drops a record after a probe. The event is then parked.
  */
 final class Sending implements Batch.Follower {
 
@@ -111,7 +113,8 @@ final class Sending implements Batch.Follower {
    * Asks whether a record of the polling relay has to be delayed instead of sent. The answer comes
    * from {@code Policy}, which has the task's rules for handling failures.
    *
-   * <p>A <i>suspect</i> is an event that an earlier task was sending when that task failed. The cause may have been the event, or a general fault of the SMTs or converters. Shortly after a
+   * <p>A <i>suspect</i> is an event that an earlier task was sending when that task failed. The
+   * cause may have been the event, or a general fault of the SMTs or converters. Shortly after a
    * task has started, the policy can delay a suspect, or all events of the suspect's topic, so that
    * other events go first. Their delivery shows that the SMTs and converters work. If the suspect
    * then fails again, the suspect itself is at fault.
@@ -183,11 +186,16 @@ final class Sending implements Batch.Follower {
       return Refusal.CANCELLED;
     }
     Suspects.Event event = inspector.nameOf(record);
-    // Normally, run a probe to find out why the record was skipped. But the previous skipped event of this topic may have failed because an SMT or a converter could not reach a service. In that case, reuse the previous diagnosis. A new probe would run into the same network timeout, and the events of all topics would have to wait for that probe.
+    // Normally, run a probe to find out why the record was skipped. But the previous skipped event
+    // of this topic may have failed because an SMT or a converter could not reach a service. In
+    // that case, reuse the previous diagnosis. A new probe would run into the same network timeout,
+    // and the events of all topics would have to wait for that probe.
     Diagnosis diagnosis =
         deliveries.unreachableServiceOf(event.topic()).orElseGet(() -> chain.diagnose(record));
     // If this was an automatic retry of a parked event, park the event again without asking the
-    // policy. Parking the event ensures that the retry counts as a failed attempt. The policy would not always count the retry, because the policy's decision depends on whether other events are delivered or skipped.
+    // policy. Parking the event ensures that the retry counts as a failed attempt. The policy would
+    // not always count the retry, because the policy's decision depends on whether other events are
+    // delivered or skipped.
     if (source.parkingOf(record) == Observation.Parking.REPEATED) {
       return Refusal.inChain(diagnosis.cause(), Consequence.PARK);
     }
@@ -252,9 +260,12 @@ final class Sending implements Batch.Follower {
   }
 
   /**
-   * Notes that a record in flight has not reached Kafka. Connect reports that outcome by calling {@code commitRecord} without metadata.
- *
- * <p>In two cases, this method does not note the outcome. The outcome of a skipped record is noted later, in {@link #recordEnds}. A record that an SMT has dropped after a probe gets no outcome at all, because the task stops with an error and the event is parked.
+   * Notes that a record in flight has not reached Kafka. Connect reports that outcome by calling
+   * {@code commitRecord} without metadata.
+   *
+   * <p>In two cases, this method does not note the outcome. The outcome of a skipped record is
+   * noted later, in {@link #recordEnds}. A record that an SMT has dropped after a probe gets no
+   * outcome at all, because the task stops with an error and the event is parked.
    */
   void unsent(SourceRecord record) {
     worker.recordIsUnsent();

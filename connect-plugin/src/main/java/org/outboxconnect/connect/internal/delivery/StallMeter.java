@@ -20,10 +20,12 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 /**
  * Measures for how long the oldest unacknowledged record has been waiting in the Kafka producer. A
  * long wait is called a <i>stall</i>. To find the cause of a stall, this class asks Kafka about the
- * state of the topics. It also reports the stall as a <i>publish error</i>, which is an error message for operators. It does not try to end the stall, because the caller decides what to do.
+ * state of the topics. It also reports the stall as a <i>publish error</i>, which is an error
+ * message for operators. It does not try to end the stall, because the caller decides what to do.
  *
  * <p>Two kinds of wait do not count as a stall: the pause that a Kafka quota imposes, and the time
- * that a record spends in the SMTs and converters. A long wait in the SMTs and converters is still reported as a publish error.
+ * that a record spends in the SMTs and converters. A long wait in the SMTs and converters is still
+ * reported as a publish error.
  *
  * <p>Only one thread at a time may use an instance, except that any thread may call {@link
  * #isSlow()}.
@@ -167,7 +169,10 @@ final class StallMeter {
   }
 
   /**
-   * Asks Kafka to describe the topics, if the brokers are reachable. The request would block for a long time if they were not. So this method sends a test request in the background, and keeps its future in the field {@code probe}. A later call asks about the topics only if that test request has succeeded.
+   * Asks Kafka to describe the topics, if the brokers are reachable. The request would block for a
+   * long time if they were not. So this method sends a test request in the background, and keeps
+   * its future in the field {@code probe}. A later call asks about the topics only if that test
+   * request has succeeded.
    */
   private void askKafka(Set<String> inFlight, @Nullable String blockedIn) {
     CompletableFuture<?> last = probe;
@@ -226,9 +231,10 @@ final class StallMeter {
   }
 
   /**
-   * Returns the missing topic that blocks the task's thread, or null if there is none. The producer blocks
-   * the sending thread while it has no metadata for a record's topic. An offline partition does not
-   * block the thread, because the producer does have the metadata of that partition's topic.
+   * Returns the missing topic that blocks the task's thread, or null if there is none. The producer
+   * blocks the sending thread while it has no metadata for a record's topic. An offline partition
+   * does not block the thread, because the producer does have the metadata of that partition's
+   * topic.
    */
   private @Nullable String awaitedTopic(String ofOldest, @Nullable String blockedIn) {
     if (worker.link == null) {

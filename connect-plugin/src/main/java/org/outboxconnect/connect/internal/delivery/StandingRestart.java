@@ -29,7 +29,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Silence does not prove that a task is down, because a task of release 0.7.0 never answers.
  * This class therefore also checks whether the database shows the silent tasks at work (see {@link
- * Presence}). The restart is repeated only while at least one silent task is <i>absent</i>, which means that the task neither uses a slot nor owns a bucket.
+ * Presence}). The restart is repeated only while at least one silent task is <i>absent</i>, which
+ * means that the task neither uses a slot nor owns a bucket.
  *
  * <p>Pausing the connector also ends the repetitions, because Connect then stops the {@code
  * Connector} object.
@@ -53,13 +54,18 @@ public final class StandingRestart {
   private static final long MAX_PAUSE_MILLIS = 60_000;
 
   /**
-   * The divisor that determines the pause between repetitions. The pause is the time since the first attempt at the restart, divided by this number. The pause stays between the minimum and the maximum above.
+   * The divisor that determines the pause between repetitions. The pause is the time since the
+   * first attempt at the restart, divided by this number. The pause stays between the minimum and
+   * the maximum above.
    */
   private static final int AGE_PER_PAUSE = 10;
 
   /**
    * How long the database must show the silent tasks as present before the connector stops waiting
-   * for their answers. If a task's worker dies, the database keeps the task's session for a while, so the dead task still appears to be present. A brief presence therefore does not prove that a task is running. This constant exceeds the time for which the database keeps a dead task's session.
+   * for their answers. If a task's worker dies, the database keeps the task's session for a while,
+   * so the dead task still appears to be present. A brief presence therefore does not prove that a
+   * task is running. This constant exceeds the time for which the database keeps a dead task's
+   * session.
    */
   private static final long PRESENCE_AS_ANSWER_MILLIS = 120_000;
 
@@ -140,7 +146,9 @@ public final class StandingRestart {
    * Restarts the tasks at a task's request, unless the same request has been received before.
    *
    * <p>A task keeps sending its request, so the same request can arrive several times.
- * @return whether the task can stop sending the request. This is the case if the connector has stopped waiting for answers to the restart, or has received a newer request.
+   *
+   * @return whether the task can stop sending the request. This is the case if the connector has
+   *     stopped waiting for answers to the restart, or has received a newer request.
    */
   synchronized boolean take(RestartRequest request) {
     if (!taken.contains(request)) {

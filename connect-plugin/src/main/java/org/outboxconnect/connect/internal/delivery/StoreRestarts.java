@@ -109,7 +109,9 @@ public final class StoreRestarts implements AutoCloseable {
   }
 
   /**
-   * Posts a request in the background, and posts it again if it gets overwritten. This continues until a restarted task has answered, or until another request that is at least as new has taken its place.
+   * Posts a request in the background, and posts it again if it gets overwritten. This continues
+   * until a restarted task has answered, or until another request that is at least as new has taken
+   * its place.
    */
   void send(RestartRequest request) {
     long number = requests.incrementAndGet();

@@ -46,7 +46,10 @@ final class Supervisor {
    * Reads the history from the previous task's restart request, which is one of this task's
    * settings.
    *
-   * @throws ConnectException if the previous task has found that a topic is missing, and this task cannot hold that topic's events while it sends the events of other topics. The previous task could not throw this exception itself, because its thread was blocked in the send to that topic.
+   * @throws ConnectException if the previous task has found that a topic is missing, and this task
+   *     cannot hold that topic's events while it sends the events of other topics. The previous
+   *     task could not throw this exception itself, because its thread was blocked in the send to
+   *     that topic.
    */
   Supervisor(ConnectorModel connector, Policy policy, Surroundings outside) {
     this.policy = policy;

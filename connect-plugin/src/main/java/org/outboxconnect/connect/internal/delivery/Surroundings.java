@@ -9,10 +9,12 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  * and the clock. {@link WorkerSetup} supplies the real implementations, and the simulation in the
  * tests supplies substitutes.
  *
- * @param describer asks Kafka about the state of topics; its result is empty if the task's producer is not configured with {@code OutboxInterceptor}
+ * @param describer asks Kafka about the state of topics; its result is empty if the task's producer
+ *     is not configured with {@code OutboxInterceptor}
  * @param probeKafka sends a test request to Kafka; the future completes normally once the brokers
  *     have answered
- * @param chain runs a record through the connector's SMTs and converters to see whether they fail, without sending the record
+ * @param chain runs a record through the connector's SMTs and converters to see whether they fail,
+ *     without sending the record
  */
 record Surroundings(
     ConnectWorker worker,

@@ -24,7 +24,8 @@ record TaskEnd(
    * What has caused the task to fail.
    *
    * @param observation what the task has seen of the failure
- * @param record the record at which the task has failed; null if no particular record is known to be involved
+   * @param record the record at which the task has failed; null if no particular record is known to
+   *     be involved
    */
   record Cause(Observation observation, @Nullable SourceRecord record) {
     static final Cause NONE = new Cause(Observation.NOTHING, null);
@@ -98,7 +99,12 @@ record TaskEnd(
     // the topic.
     boolean isInChain = outside.worker().hasFatalChainError() || outside.worker().isSkipping();
     if (diagnosis.equals(Diagnosis.UNKNOWN) && !isInChain) {
-      // If the topic is missing or the producer may not write to it, the restarted task can hold that topic's events and send the others. To do so, the task must recognize the topic's events before the SMTs run, although an SMT could change an event's topic. A polling task (resends() is true) therefore recognizes the events only if there are no SMTs. A CDC task recognizes them even with SMTs, because it relies on a rule: if the connector parks events, no SMT may change an event's topic. The CDC task fails if an SMT breaks that rule.
+      // If the topic is missing or the producer may not write to it, the restarted task can hold
+      // that topic's events and send the others. To do so, the task must recognize the topic's
+      // events before the SMTs run, although an SMT could change an event's topic. A polling task
+      // (resends() is true) therefore recognizes the events only if there are no SMTs. A CDC task
+      // recognizes them even with SMTs, because it relies on a rule: if the connector parks events,
+      // no SMT may change an event's topic. The CDC task fails if an SMT breaks that rule.
       boolean isRecognizable = !source.resends() || connector.transforms().isEmpty();
       Optional<Observation> ofTopic = ofTopic(inspector.topic(record), isRecognizable);
       if (ofTopic.isPresent()) {
@@ -128,7 +134,8 @@ record TaskEnd(
    * Returns the error message to report for a task that is stopping without having requested a
    * restart. The result is empty if there is no sign of a failure or of a slow record.
    *
-   * @param isSlow whether a record is slow, which means that it has waited for Kafka for several seconds
+   * @param isSlow whether a record is slow, which means that it has waited for Kafka for several
+   *     seconds
    */
   @SuppressWarnings(
       "ReferenceEquality") // Compared by identity, because two distinct records can be equal.
@@ -145,7 +152,10 @@ record TaskEnd(
                   inspector.describe(oldest),
                   gate.alone() != oldest ? ", which need not be the rejected one" : ""));
     } else if (oldest != null && (isOutage || isSlow)) {
-      // Report even a short wait, because an outage of Kafka could otherwise go unreported. A running task reports a publish error only after a record has waited a long time for Kafka's acknowledgement. But in an outage, the worker loses its group coordinator, and stops the task before that time has passed.
+      // Report even a short wait, because an outage of Kafka could otherwise go unreported. A
+      // running task reports a publish error only after a record has waited a long time for Kafka's
+      // acknowledgement. But in an outage, the worker loses its group coordinator, and stops the
+      // task before that time has passed.
       return Optional.of(
           "The task stopped while Kafka was not acknowledging records. Check the brokers and the producer's credentials: a worker that cannot reach Kafka stops its tasks.");
     } else if (unfinished != null && !worker.hasClosedProducer()) {

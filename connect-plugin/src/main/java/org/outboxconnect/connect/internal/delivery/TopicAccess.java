@@ -9,8 +9,11 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
  * Describes whether a task can write to a topic, and to each of its partitions, as far as the task
  * knows.
  *
- * @param access whether the task can write to the topic. {@code UNAVAILABLE} means that at least one partition accepts no records.
- * @param partitions the topic's number of partitions, or 1 if the whole topic is treated as a single partition. The topic is treated that way, for example, if the task cannot predict to which partition a record will go.
+ * @param access whether the task can write to the topic. {@code UNAVAILABLE} means that at least
+ *     one partition accepts no records.
+ * @param partitions the topic's number of partitions, or 1 if the whole topic is treated as a
+ *     single partition. The topic is treated that way, for example, if the task cannot predict to
+ *     which partition a record will go.
  * @param unavailable the indexes of the partitions that accept no records
  */
 public record TopicAccess(Access access, int partitions, Set<Integer> unavailable) {

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Settings;
 
 /**
- * Judges whether a topic might refuse a record, and counts the topic's bytes in flight. It does so for the task's send queue, {@link SendGate}, which is called the <i>gate</i>. Not thread-safe.
+ * Judges whether a topic might refuse a record, and counts the topic's bytes in flight. It does so
+ * for the task's send queue, {@link SendGate}, which is called the <i>gate</i>. Not thread-safe.
  *
  * <p>A broker can refuse an individual record for three reasons: its size, a missing key or its
  * timestamp. This class remembers which kinds of record each topic has accepted, in order to judge
@@ -47,7 +48,9 @@ final class TopicLimits {
   /**
    * How many of a topic's records are sent alone after {@link #distrust}. In that situation, the
    * topic has refused one of several records in flight, and the task does not know which. The
-   * records are sent again one at a time, so that the next refusal identifies the record. The number is large enough to cover all records of a refused batch or an aborted transaction, so the refused record is among those that are sent alone.
+   * records are sent again one at a time, so that the next refusal identifies the record. The
+   * number is large enough to cover all records of a refused batch or an aborted transaction, so
+   * the refused record is among those that are sent alone.
    */
   private static final int SUSPECTS = 10_000;
 
@@ -87,7 +90,10 @@ final class TopicLimits {
   }
 
   /**
-   * Makes this object judge records by each topic's actual settings, instead of assuming that every topic accepts small records. Under that assumption, several small records are in flight together. If the topic refused one of them after all, the task could not tell which. A task that parks refused events has to know which event to park, and therefore calls this method.
+   * Makes this object judge records by each topic's actual settings, instead of assuming that every
+   * topic accepts small records. Under that assumption, several small records are in flight
+   * together. If the topic refused one of them after all, the task could not tell which. A task
+   * that parks refused events has to know which event to park, and therefore calls this method.
    */
   void assumeNothing(TopicWatch facts) {
     watch = facts;
@@ -148,7 +154,10 @@ final class TopicLimits {
   }
 
   /**
-   * Whether a timestamp is more than twice as far from the present as every timestamp that the topic has accepted. When a relay is falling behind, each record has waited a little longer than the previous record. Without the factor of two, each of these timestamps would count as unusual, and the relay would send every record alone.
+   * Whether a timestamp is more than twice as far from the present as every timestamp that the
+   * topic has accepted. When a relay is falling behind, each record has waited a little longer than
+   * the previous record. Without the factor of two, each of these timestamps would count as
+   * unusual, and the relay would send every record alone.
    */
   private static boolean isUnusualTime(Shape shape, Accepted so) {
     long proven = shape.ageMillis < 0 ? so.leadMillis : so.ageMillis;

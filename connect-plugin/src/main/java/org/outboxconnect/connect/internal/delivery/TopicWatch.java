@@ -26,7 +26,8 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Settings;
 
 /**
  * Asks Kafka about a task's topics, and predicts from the answers which records Kafka will refuse.
- * It asks about a topic when the task has the first event for that topic, and again at each {@link #refresh}.
+ * It asks about a topic when the task has the first event for that topic, and again at each {@link
+ * #refresh}.
  *
  * <p>This class also uses the {@link History}, which lists the faults that the connector's earlier
  * tasks have had with each topic. A task passes the history on to its replacement when it requests
@@ -40,7 +41,8 @@ public final class TopicWatch implements ExistingTopics.Source {
   private static final int MAX_TOPICS = 10_000;
 
   /**
-   * How long an answer from Kafka counts as fresh. If an older answer suggests that Kafka will refuse a record, this class asks Kafka again before it predicts the refusal.
+   * How long an answer from Kafka counts as fresh. If an older answer suggests that Kafka will
+   * refuse a record, this class asks Kafka again before it predicts the refusal.
    */
   private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -56,7 +58,8 @@ public final class TopicWatch implements ExistingTopics.Source {
   /**
    * Kafka's last answer about one topic.
    *
-   * @param access whether the topic can be written to. This value is derived from Kafka's last two answers, and from the {@link History} that earlier tasks have passed on.
+   * @param access whether the topic can be written to. This value is derived from Kafka's last two
+   *     answers, and from the {@link History} that earlier tasks have passed on.
    * @param mostPartitions the highest number of partitions in any answer; 0 if the topic has not
    *     existed in any answer
    */
@@ -91,7 +94,8 @@ public final class TopicWatch implements ExistingTopics.Source {
   /**
    * Creates the watch, without connecting yet.
    *
-   * @param onChange a callback that receives the name of each topic whose settings or access have changed
+   * @param onChange a callback that receives the name of each topic whose settings or access have
+   *     changed
    */
   TopicWatch(
       ConnectorModel connector,
@@ -117,7 +121,8 @@ public final class TopicWatch implements ExistingTopics.Source {
 
   /**
    * Returns whether a topic can be written to. For a topic that does not exist, the result is
-   * {@code UNKNOWN} at first, because sending a record may create the topic. The result becomes {@code MISSING} once {@link #notCreated} has noted that a send did not create the topic.
+   * {@code UNKNOWN} at first, because sending a record may create the topic. The result becomes
+   * {@code MISSING} once {@link #notCreated} has noted that a send did not create the topic.
    */
   public TopicAccess access(String topic) {
     TopicAccess concluded = known(topic).access;
@@ -173,9 +178,9 @@ public final class TopicWatch implements ExistingTopics.Source {
   }
 
   /**
-   * Checks a record against its topic's settings, and returns the violation, or null if there is none. The size check counts only the
-   * value's bytes. It thus underestimates the record's size, so that it never predicts a refusal
-   * that would not happen.
+   * Checks a record against its topic's settings, and returns the violation, or null if there is
+   * none. The size check counts only the value's bytes. It thus underestimates the record's size,
+   * so that it never predicts a refusal that would not happen.
    */
   private @Nullable Violation refusal(
       String topic,
@@ -224,7 +229,10 @@ public final class TopicWatch implements ExistingTopics.Source {
   }
 
   /**
-   * Returns a topic's settings without blocking, or null if they are not known. The result is always null for a connector for which this class does not predict refusals. These are the polling connector, and any connector whose SMTs or converter may change a record's topic or value.
+   * Returns a topic's settings without blocking, or null if they are not known. The result is
+   * always null for a connector for which this class does not predict refusals. These are the
+   * polling connector, and any connector whose SMTs or converter may change a record's topic or
+   * value.
    */
   @Nullable Settings settings(String topic) {
     Known last = known.get(topic);
@@ -275,7 +283,8 @@ public final class TopicWatch implements ExistingTopics.Source {
     if (known.size() >= MAX_TOPICS) {
       known.clear();
       // refresh() does not ask about the cleared topics, so it would miss their recovery.
-      // So report a recovery now; see returns(). The task then checks its held events, and thereby asks about their topics again.
+      // So report a recovery now; see returns(). The task then checks its held events, and thereby
+      // asks about their topics again.
       returns.incrementAndGet();
     }
     known.putIfAbsent(topic, unknown());
@@ -342,9 +351,10 @@ public final class TopicWatch implements ExistingTopics.Source {
   }
 
   /**
-   * Returns a copy of the facts in which the partitions that have only just become unavailable still count as available. A
-   * partition counts as unavailable only if it was not healthy in the previous answer either. A
-   * single answer is not enough, because it can come from the middle of a leader election.
+   * Returns a copy of the facts in which the partitions that have only just become unavailable
+   * still count as available. A partition counts as unavailable only if it was not healthy in the
+   * previous answer either. A single answer is not enough, because it can come from the middle of a
+   * leader election.
    */
   private static TopicFacts confirmed(TopicFacts facts, TopicFacts previous) {
     if (facts.access() != Access.UNAVAILABLE || !exists(previous)) {
@@ -370,7 +380,10 @@ public final class TopicWatch implements ExistingTopics.Source {
     History.Note note = history.topics().get(topic);
     Set<Integer> unavailable = new HashSet<>(facts.partitions().unavailable());
     // If the topic's min.insync.replicas cannot be read, Kafka's answer does not show whether a
-    // partition has enough in-sync replicas. The history can fill that gap. Suppose that Kafka did not acknowledge a record of an earlier task while a partition had only two of its three replicas in sync. That task has noted in the history that two are too few. A partition then counts as unavailable if it has a replica out of sync and at most two in sync.
+    // partition has enough in-sync replicas. The history can fill that gap. Suppose that Kafka did
+    // not acknowledge a record of an earlier task while a partition had only two of its three
+    // replicas in sync. That task has noted in the history that two are too few. A partition then
+    // counts as unavailable if it has a replica out of sync and at most two in sync.
     if (note != null && note.provesTooFew(ticker.epochMillis())) {
       unavailable.addAll(facts.partitions().withAtMost(note.fewestInSync()));
     }

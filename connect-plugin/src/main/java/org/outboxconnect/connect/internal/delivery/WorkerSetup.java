@@ -19,7 +19,10 @@ import org.slf4j.LoggerFactory;
  * Connect worker.
  *
  * <p>A task must create this object in its constructor. Connect gives a task no access to its
- * producer, but it constructs the task and then the producer on the same thread. This object therefore leaves a {@link ProducerLink.Claim} in a thread-local variable. The next producer that is created on that thread stores its {@link ProducerLink} in the claim, and the task observes the producer through that link.
+ * producer, but it constructs the task and then the producer on the same thread. This object
+ * therefore leaves a {@link ProducerLink.Claim} in a thread-local variable. The next producer that
+ * is created on that thread stores its {@link ProducerLink} in the claim, and the task observes the
+ * producer through that link.
  */
 public final class WorkerSetup {
 
@@ -68,7 +71,10 @@ public final class WorkerSetup {
 
   private ConnectWorker observe(Task task) {
     // Look up the producer's JMX metrics by the client ID that the producer is expected to have:
-    // the connector's producer.override.client.id, or else Connect's default ID for this task. If the worker gives all its producers the same ID instead, the lookup finds no metrics. Looking up that shared ID would not help, because its metrics could belong to another task's producer.
+    // the connector's producer.override.client.id, or else Connect's default ID for this task. If
+    // the worker gives all its producers the same ID instead, the lookup finds no metrics. Looking
+    // up that shared ID would not help, because its metrics could belong to another task's
+    // producer.
     String clientId = ProducerMetrics.clientId(task.settings, task.index);
     ProducerLink link = claim.link();
     ConnectWorker worker =

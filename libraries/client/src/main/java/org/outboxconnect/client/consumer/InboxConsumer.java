@@ -28,7 +28,9 @@ import org.outboxconnect.contract.internal.Backoff;
  * handler's open transaction for up to half of that interval, but no longer than 30 seconds.
  *
  * <p>A {@link FailurePolicy} decides what a handler's exception means. Ordinarily, a failing record
- * is tried {@link Builder#attempts} times. The count of attempts survives a crash. After the last attempt, the consumer sends the record to the dead-letter topic, and adds a row for it to {@code inbox_parked}. That row stays until {@link DeadLetters#redrive} has applied the record.
+ * is tried {@link Builder#attempts} times. The count of attempts survives a crash. After the last
+ * attempt, the consumer sends the record to the dead-letter topic, and adds a row for it to {@code
+ * inbox_parked}. That row stays until {@link DeadLetters#redrive} has applied the record.
  *
  * <p>The consumer handles other faults as follows:
  *
@@ -37,7 +39,8 @@ import org.outboxconnect.contract.internal.Backoff;
  *       retries indefinitely. Those retries do not count as attempts. However, if the database
  *       connection breaks three times in a row while the handler runs, that counts as a failure of
  *       the handler.
- *   <li>A restore of the database can undo the effects of some records. The consumer then goes back to earlier offsets, and applies those records again.
+ *   <li>A restore of the database can undo the effects of some records. The consumer then goes back
+ *       to earlier offsets, and applies those records again.
  *   <li>If a topic is recreated, the old offsets do not match the new records. A running consumer
  *       therefore reads the new topic from the beginning.
  *   <li>If the process crashes while records are in flight, the consumer that takes over the
@@ -160,13 +163,17 @@ public final class InboxConsumer implements AutoCloseable {
 
     /**
      * Makes the consumer accept this topic's records even if their header {@code id} is not a UUID.
-     * The consumer derives a UUID from that header with {@link MessageIds#of}. Equal IDs yield the same UUID, so all such IDs on the topic must come from one table of the publishing application.
+     * The consumer derives a UUID from that header with {@link MessageIds#of}. Equal IDs yield the
+     * same UUID, so all such IDs on the topic must come from one table of the publishing
+     * application.
      *
      * <p>This setting is needed only for records that a product other than Outbox Connect
      * publishes. You do not need it for an adopted table, whose rows a trigger forwards to Outbox
      * Connect. The records of an adopted table already carry a UUID in the header {@code eventId}.
      *
-     * @param source a fixed name for the table that issues the IDs. The derived UUIDs depend on this name. If you change the name, messages that were applied under the old name are not recognized as duplicates
+     * @param source a fixed name for the table that issues the IDs. The derived UUIDs depend on
+     *     this name. If you change the name, messages that were applied under the old name are not
+     *     recognized as duplicates
      */
     public Builder idSource(String topic, String source) {
       // This call only validates the source name: it throws if the name is blank.
@@ -245,7 +252,11 @@ public final class InboxConsumer implements AutoCloseable {
      * failures count as attempts. The default is 10 minutes, and zero turns the waiting off.
      *
      * <p>A new wait can begin after the handler has succeeded, or after the partition has been
-     * assigned to another consumer. However, one consumer does not delay a record by {@code maxWait} twice. Suppose that record A waits for the whole {@code maxWait}, while record B is already in the partition behind A. The service recovers, but is down again when B is handled. The wait for A has already delayed B, so B does not wait, and its failures count as attempts at once.
+     * assigned to another consumer. However, one consumer does not delay a record by {@code
+     * maxWait} twice. Suppose that record A waits for the whole {@code maxWait}, while record B is
+     * already in the partition behind A. The service recovers, but is down again when B is handled.
+     * The wait for A has already delayed B, so B does not wait, and its failures count as attempts
+     * at once.
      */
     public Builder maxWait(Duration maxWait) {
       options.maxWait = maxWait.isZero() ? maxWait : positive(maxWait, "maxWait");

@@ -16,7 +16,9 @@ import org.outboxconnect.client.UnreadablePayloadException;
 import org.outboxconnect.contract.internal.Utf8;
 
 /**
- * A Kafka record in the form in which a handler receives it. Immutable. A record can contain a reference to a payload that is stored elsewhere, for example in S3. The message then has the stored payload and its content type instead of the reference.
+ * A Kafka record in the form in which a handler receives it. Immutable. A record can contain a
+ * reference to a payload that is stored elsewhere, for example in S3. The message then has the
+ * stored payload and its content type instead of the reference.
  *
  * @param id the event's id, from the header {@code id}, or from the header {@code eventId} if
  *     {@code id} is missing. Without either header, the ID is derived from the record's position in
@@ -38,8 +40,9 @@ public record InboxMessage(
   private static final String EVENT_TYPE = "eventType";
 
   /**
-   * The name of a marker entry in the field {@code headers}. The entry shows that the message's value is binary, which here means that it is not UTF-8. No real Kafka header can have this name, because the name is
-   * not valid Unicode.
+   * The name of a marker entry in the field {@code headers}. The entry shows that the message's
+   * value is binary, which here means that it is not UTF-8. No real Kafka header can have this
+   * name, because the name is not valid Unicode.
    *
    * <p>A binary value is stored in the string {@code value}, with one character per byte. The
    * accessors hide both this encoding and the marker entry. The bytes cannot have a component of

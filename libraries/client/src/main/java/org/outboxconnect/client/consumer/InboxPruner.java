@@ -33,9 +33,13 @@ import org.outboxconnect.client.internal.InboxSchema;
  * group's offsets. If records can live longer, for example with compaction, the group's offsets
  * decide whether pruning is safe; see {@link PruneReason.Kind}.
  *
- * <p>The margin covers clock skew, long transactions and duplicates from the relay. After an outage, a relay can send an event again, and Kafka deletes that duplicate later than the original record. So make the margin longer than the longest outage of a relay.
+ * <p>The margin covers clock skew, long transactions and duplicates from the relay. After an
+ * outage, a relay can send an event again, and Kafka deletes that duplicate later than the original
+ * record. So make the margin longer than the longest outage of a relay.
  *
- * <p>The pruner deletes the rows that are older than a cutoff, which is the current time minus {@code keep}. It computes the cutoff only once per run, when it checks with Kafka, so even a long run deletes no row that the check did not cover.
+ * <p>The pruner deletes the rows that are older than a cutoff, which is the current time minus
+ * {@code keep}. It computes the cutoff only once per run, when it checks with Kafka, so even a long
+ * run deletes no row that the check did not cover.
  *
  * <p>The whole table is pruned, so every consumer with rows in it must be named with {@link
  * Builder#source}. Several threads and processes may prune at once.

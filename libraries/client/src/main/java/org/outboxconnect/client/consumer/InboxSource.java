@@ -9,12 +9,14 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.outboxconnect.client.consumer.internal.pruning.OffsetReset;
 
 /**
- * The consumer group and the topics from which one consumer receives its messages. Before {@link InboxPruner} deletes inbox rows, it inspects the group and the topics to determine whether Kafka can still redeliver the messages of those rows.
- * Immutable.
+ * The consumer group and the topics from which one consumer receives its messages. Before {@link
+ * InboxPruner} deletes inbox rows, it inspects the group and the topics to determine whether Kafka
+ * can still redeliver the messages of those rows. Immutable.
  *
  * @param consumer the consumer's name in the inbox
  * @param group the consumer's {@code group.id}
- * @param topics all topics that the consumer reads, and any others that it has read since its oldest remaining inbox row was written. There must be at least one topic
+ * @param topics all topics that the consumer reads, and any others that it has read since its
+ *     oldest remaining inbox row was written. There must be at least one topic
  * @param autoOffsetReset the consumer's {@code auto.offset.reset}: {@code earliest}, {@code
  *     latest}, {@code none} or {@code by_duration:<ISO-8601>}
  */
@@ -47,7 +49,9 @@ public record InboxSource(
    *
    * @param consumer the consumer's name in the inbox
    * @param settings the consumer's settings, of which only {@code group.id} and {@code
-   *     auto.offset.reset} are read. If {@code auto.offset.reset} is missing, {@code earliest} is assumed. That is the cautious choice, because a group that loses its offsets then reads all records again
+   *     auto.offset.reset} are read. If {@code auto.offset.reset} is missing, {@code earliest} is
+   *     assumed. That is the cautious choice, because a group that loses its offsets then reads all
+   *     records again
    * @param topics all topics that the consumer reads
    * @throws IllegalArgumentException if a name is blank, no topic is named, or Kafka does not know
    *     the value of {@code auto.offset.reset}

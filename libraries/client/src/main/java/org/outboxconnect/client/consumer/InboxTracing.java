@@ -12,9 +12,12 @@ import org.outboxconnect.contract.internal.tracing.JavaAgent;
 
 /**
  * Chooses the OpenTelemetry instance for the spans of a {@link MessageHandler}. Each call of the
- * handler runs in a CONSUMER span, which continues the writer's trace. The record's header {@code traceparent} identifies that trace.
+ * handler runs in a CONSUMER span, which continues the writer's trace. The record's header {@code
+ * traceparent} identifies that trace.
  *
- * <p>A tracing back end waits only a limited time for the spans of a trace, and then decides whether to keep the trace. If the event is older than a minute, the handler's span would arrive after that decision. The span then starts a new trace instead, with a link to the writer's trace.
+ * <p>A tracing back end waits only a limited time for the spans of a trace, and then decides
+ * whether to keep the trace. If the event is older than a minute, the handler's span would arrive
+ * after that decision. The span then starts a new trace instead, with a link to the writer's trace.
  */
 public final class InboxTracing {
 

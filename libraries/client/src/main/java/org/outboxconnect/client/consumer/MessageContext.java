@@ -21,7 +21,9 @@ public interface MessageContext {
    * Sets the context. This is called for every message, even one that turns out to be a duplicate.
    * An exception counts as a failure of the handler.
    *
-   * @param message the message. If the writer has put the payload in external storage such as S3, the consumer has not fetched the payload yet, and the message's value is only a reference to it
+   * @param message the message. If the writer has put the payload in external storage such as S3,
+   *     the consumer has not fetched the payload yet, and the message's value is only a reference
+   *     to it
    * @return an object that the consumer closes after the transaction has ended, to remove the
    *     context; null if this message needs no context
    */

@@ -5,7 +5,8 @@ import java.sql.Connection;
 /**
  * Applies one message. By default, a consumer calls its handler from one thread at a time, so the
  * handler needs no locks of its own. With {@link InboxConsumer.Builder#parallelKeys}, several
- * threads call the handler at once, and it must be thread-safe. Even by default, however, two instances of a consumer call their handlers at the same time, each for its own partitions.
+ * threads call the handler at once, and it must be thread-safe. Even by default, however, two
+ * instances of a consumer call their handlers at the same time, each for its own partitions.
  */
 @FunctionalInterface
 public interface MessageHandler {

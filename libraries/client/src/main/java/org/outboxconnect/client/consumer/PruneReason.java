@@ -52,7 +52,8 @@ public record PruneReason(Kind kind, String consumer, String topic, String probl
      * pruned. The consumer may have applied those records, and crashed before it committed their
      * offsets. Kafka would then redeliver the records. Let the consumer catch up.
      *
-     * <p>The pruner also reports this reason if the group has read every record, but has not committed the offset after a Kafka transaction marker at the end of the topic.
+     * <p>The pruner also reports this reason if the group has read every record, but has not
+     * committed the offset after a Kafka transaction marker at the end of the topic.
      */
     GROUP_BEHIND,
 

@@ -1,7 +1,9 @@
 package org.outboxconnect.client.consumer;
 
 /**
- * How many records an {@link InboxConsumer} applies in one transaction. Choosing a value is optional. By default, a handler that takes one record per call gets a transaction for as many records as it applies in about 100 ms.
+ * How many records an {@link InboxConsumer} applies in one transaction. Choosing a value is
+ * optional. By default, a handler that takes one record per call gets a transaction for as many
+ * records as it applies in about 100 ms.
  */
 public enum TransactionPer {
 

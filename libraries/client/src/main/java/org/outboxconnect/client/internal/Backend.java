@@ -51,12 +51,16 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
   }
 
   /**
-   * Whether the database aborts the whole transaction when a statement fails, as PostgreSQL does. On other databases, the client has to roll the transaction back itself.
+   * Whether the database aborts the whole transaction when a statement fails, as PostgreSQL does.
+   * On other databases, the client has to roll the transaction back itself.
    */
   boolean abortsTransactions();
 
   /**
-   * Returns an object with which the caller can later check that the current transaction is still open. That check is needed because many databases roll a transaction back after a deadlock, and let the next statement begin a new one. Without the check, the caller might commit that new transaction, which lacks the changes from before the deadlock.
+   * Returns an object with which the caller can later check that the current transaction is still
+   * open. That check is needed because many databases roll a transaction back after a deadlock, and
+   * let the next statement begin a new one. Without the check, the caller might commit that new
+   * transaction, which lacks the changes from before the deadlock.
    */
   SqlDialect.TransactionMark markTransaction() throws SQLException;
 
@@ -97,7 +101,10 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
    */
   record Pruned(int deleted, OffsetDateTime reached) {}
 
-  /** Marks the rows that a CDC relay has delivered as published, and returns the number of marked rows. A polling relay marks its rows itself, so this method does nothing for a polled outbox. */
+  /**
+   * Marks the rows that a CDC relay has delivered as published, and returns the number of marked
+   * rows. A polling relay marks its rows itself, so this method does nothing for a polled outbox.
+   */
   long markPublished(String quotedTable) throws SQLException;
 
   /** Deletes the expired rows of an outbox. */

@@ -36,8 +36,11 @@ public final class RecordIds {
 
   /**
    * Parses the header's value as a UUID, and returns null if the value is not a UUID.
- *
- * <p>A UUID normally has groups of 8, 4, 4, 4 and 12 digits. {@link UUID#fromString} also accepts a value whose groups have other lengths, such as {@code 20270104-093000-0001-0002-0000000042}. It drops the digits that do not fit, so different values can result in the same UUID. For a value with such groups, this method therefore derives a UUID from the whole text instead.
+   *
+   * <p>A UUID normally has groups of 8, 4, 4, 4 and 12 digits. {@link UUID#fromString} also accepts
+   * a value whose groups have other lengths, such as {@code 20270104-093000-0001-0002-0000000042}.
+   * It drops the digits that do not fit, so different values can result in the same UUID. For a
+   * value with such groups, this method therefore derives a UUID from the whole text instead.
    */
   public static @Nullable UUID uuid(@Nullable Header header) {
     UUID parsed = parse(header);
@@ -47,11 +50,14 @@ public final class RecordIds {
   }
 
   /**
-   * Parses a header value whose groups of digits have unusual lengths (see {@link #uuid}), and drops the digits that do not fit. The result is called the <i>truncated UUID</i>. Returns null for any other value.
- *
- * <p>Releases up to 0.7.0 parse such values in the same way, so an inbox can contain rows that are based on a truncated UUID.
-   * Callers may look the truncated UUID up in an inbox to recognize a duplicate. They must never
-   * record it there, because different values can result in the same truncated UUID.
+   * Parses a header value whose groups of digits have unusual lengths (see {@link #uuid}), and
+   * drops the digits that do not fit. The result is called the <i>truncated UUID</i>. Returns null
+   * for any other value.
+   *
+   * <p>Releases up to 0.7.0 parse such values in the same way, so an inbox can contain rows that
+   * are based on a truncated UUID. Callers may look the truncated UUID up in an inbox to recognize
+   * a duplicate. They must never record it there, because different values can result in the same
+   * truncated UUID.
    */
   public static @Nullable UUID truncatedUuid(@Nullable Header header) {
     boolean isIrregular =

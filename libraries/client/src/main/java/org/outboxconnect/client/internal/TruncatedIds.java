@@ -10,7 +10,10 @@ import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.internal.jdbc.ManagedSavepoint;
 
 /**
- * Recognizes a record that an earlier release has already applied, but has recorded in the inbox under a truncated ID. Some IDs resemble a UUID, but their groups of digits have unusual lengths. Releases up to 0.7.0 parsed such an ID as a UUID, and dropped the digits that did not fit. The result is the <i>truncated ID</i>; see {@link RecordIds#truncatedUuid}.
+ * Recognizes a record that an earlier release has already applied, but has recorded in the inbox
+ * under a truncated ID. Some IDs resemble a UUID, but their groups of digits have unusual lengths.
+ * Releases up to 0.7.0 parsed such an ID as a UUID, and dropped the digits that did not fit. The
+ * result is the <i>truncated ID</i>; see {@link RecordIds#truncatedUuid}.
  */
 public final class TruncatedIds {
 
@@ -26,7 +29,8 @@ public final class TruncatedIds {
       throws SQLException {
     if (Backend.of(connection) instanceof StandardBackend) {
       // On databases other than PostgreSQL, undo the insert by deleting the row, not with a
-      // savepoint. After a rollback to a savepoint, MySQL's InnoDB would keep a gap lock, which blocks other inserts, until the consumer's transaction commits.
+      // savepoint. After a rollback to a savepoint, MySQL's InnoDB would keep a gap lock, which
+      // blocks other inserts, until the consumer's transaction commits.
       boolean isNew = inbox.record(connection, id) == InboxOutcome.FIRST_TIME;
       if (isNew) {
         inbox.remove(connection, List.of(id));

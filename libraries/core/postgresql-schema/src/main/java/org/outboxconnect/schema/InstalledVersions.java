@@ -72,7 +72,11 @@ final class InstalledVersions {
           boolean hasFunction = ours.stream().anyMatch(SchemaObject::isRoutine);
           if (hasTable && (hasFunction || withConstraint.contains(schema))) {
             int marked = marked(part, ours);
-            // An early version is recognized by its marker, which is an object that no version before it creates. A later version has no marker of its own, and states its number in a function (see STATED). An installation of a later version always contains the marker of the last early version too. So use the stated number only if that marker exists. Without the marker, the function must be left over from another installation.
+            // An early version is recognized by its marker, which is an object that no version
+            // before it creates. A later version has no marker of its own, and states its number in
+            // a function (see STATED). An installation of a later version always contains the
+            // marker of the last early version too. So use the stated number only if that marker
+            // exists. Without the marker, the function must be left over from another installation.
             int version =
                 marked < part.markers().size() ? marked : stated.getOrDefault(schema, marked);
             versions.put(schema, Math.min(version, part.latest()));

@@ -131,7 +131,8 @@ final class MigrationRun {
         return versions.get(home);
       }
     }
-    // Create the schema only if it is missing. An empty "path" shows that it is missing, because searchPath() omits schemas that do not exist. CREATE SCHEMA IF
+    // Create the schema only if it is missing. An empty "path" shows that it is missing, because
+    // searchPath() omits schemas that do not exist. CREATE SCHEMA IF
     // NOT EXISTS is not used, because it needs a privilege on the database even if the schema
     // exists.
     if (schema != null && path.isEmpty()) {
@@ -168,7 +169,9 @@ final class MigrationRun {
   }
 
   /**
-   * Adds a hint to a known warning, to tell the operator which function to call. The migration scripts raise these warnings with similar hints, but those hints omit the function's schema. The added hint includes the schema.
+   * Adds a hint to a known warning, to tell the operator which function to call. The migration
+   * scripts raise these warnings with similar hints, but those hints omit the function's schema.
+   * The added hint includes the schema.
    */
   private String withHint(String warning) throws SQLException {
     String home = quote(searchPath().get(0));

@@ -68,7 +68,9 @@ record MigrationTransaction(SchemaScripts part, int from, int to) {
   }
 
   /**
-   * Returns the statements to run in this transaction. The SQL of the installation or migration comes first. It is followed by the caller's own SQL, which {@code followUp} supplies for each version after {@code from}, up to and including {@code to}.
+   * Returns the statements to run in this transaction. The SQL of the installation or migration
+   * comes first. It is followed by the caller's own SQL, which {@code followUp} supplies for each
+   * version after {@code from}, up to and including {@code to}.
    */
   List<String> statements(IntFunction<String> followUp) {
     Stream<String> ours =

@@ -33,16 +33,19 @@ public final class SchemaMigrator {
   public record Result(int from, int to) {}
 
   /**
-   * Applies the missing migrations. If none is missing, the call needs no privileges. This method does not run the
-   * scripts in the jar's folder {@code admin/}, which create the roles, the publication and the
-   * slot. Concurrent calls take turns, and each migration runs once.
+   * Applies the missing migrations. If none is missing, the call needs no privileges. This method
+   * does not run the scripts in the jar's folder {@code admin/}, which create the roles, the
+   * publication and the slot. Concurrent calls take turns, and each migration runs once.
    *
-   * <p>If a migration would clash with one of your own database objects, or would change such an object, this method throws before it changes anything.
- *
- * <p>A first installation runs a single
-   * script from the jar's folder {@code install/}, in one transaction. An upgrade commits each
-   * migration separately, and writers can keep running. While another transaction, such as {@code
-   * pg_dump}, holds a lock that a migration needs, the migration is retried for a minute. If the migration needs a lock that blocks writers, the writers already queue up while the migration waits for that lock. Each attempt therefore waits at most 200 ms for such a lock.
+   * <p>If a migration would clash with one of your own database objects, or would change such an
+   * object, this method throws before it changes anything.
+   *
+   * <p>A first installation runs a single script from the jar's folder {@code install/}, in one
+   * transaction. An upgrade commits each migration separately, and writers can keep running. While
+   * another transaction, such as {@code pg_dump}, holds a lock that a migration needs, the
+   * migration is retried for a minute. If the migration needs a lock that blocks writers, the
+   * writers already queue up while the migration waits for that lock. Each attempt therefore waits
+   * at most 200 ms for such a lock.
    *
    * <p>If a migration warns, for example that it could not regenerate the write functions, the
    * warning is logged through {@link System.Logger}.
@@ -53,7 +56,9 @@ public final class SchemaMigrator {
    * @param schema the schema, which is created if necessary. If it is null, this method uses the
    *     schema on the search path that already has an installation. If no schema on the search path
    *     has one, this method uses the first schema on the search path
-   * @throws SQLException if a migration fails. The SQLSTATE is 55P03 if the migration did not get a lock. A failed first installation changes nothing. A failed upgrade keeps the migrations that it has already committed, and the next call continues after them
+   * @throws SQLException if a migration fails. The SQLSTATE is 55P03 if the migration did not get a
+   *     lock. A failed first installation changes nothing. A failed upgrade keeps the migrations
+   *     that it has already committed, and the next call continues after them
    */
   public static Result migrate(
       DataSource dataSource, SchemaScripts scripts, @Nullable String schema) throws SQLException {
@@ -75,7 +80,9 @@ public final class SchemaMigrator {
    * Like {@link #migrate(DataSource, SchemaScripts, String)}, but also runs the caller's own SQL in
    * the transaction of each migration. That SQL can, for example, add an entry to a history table.
    *
-   * @param followUp a function that takes a migration's version, and returns the statements to run after that migration, or an empty string. After a first installation, the statements of all versions run in order
+   * @param followUp a function that takes a migration's version, and returns the statements to run
+   *     after that migration, or an empty string. After a first installation, the statements of all
+   *     versions run in order
    */
   public static Result migrate(
       DataSource dataSource,
@@ -130,7 +137,9 @@ public final class SchemaMigrator {
 
   /**
    * Returns a psql script with the transactions that {@link #migrate(DataSource, SchemaScripts,
-   * String, IntFunction)} would run. The script works on the first schema of the search path. Unlike {@code migrate}, it does not retry a migration, and does not check whether an upgrade would change your own database objects.
+   * String, IntFunction)} would run. The script works on the first schema of the search path.
+   * Unlike {@code migrate}, it does not retry a migration, and does not check whether an upgrade
+   * would change your own database objects.
    *
    * @param installed the version that the schema has; 0 for none
    */

@@ -55,7 +55,8 @@ public enum SchemaScripts {
    * One SQL file.
    *
    * @param name file name, such as {@code V1__outbox.sql}
-   * @param text the file's whole content, which is plain SQL that one {@link Statement#execute(String)} can run
+   * @param text the file's whole content, which is plain SQL that one {@link
+   *     Statement#execute(String)} can run
    */
   public record Script(String name, String text) {}
 
@@ -67,9 +68,12 @@ public enum SchemaScripts {
   }
 
   /**
-   * Runs the scripts on the first schema of the connection's {@code search_path}, each in a transaction of its own.
- *
- * <p>The scripts of {@link #OUTBOX} and {@link #INBOX} are migrations, and this method does not run those one by one. It runs a single script from the jar's folder {@code install/}, and that script has the same result as all the migrations.
+   * Runs the scripts on the first schema of the connection's {@code search_path}, each in a
+   * transaction of its own.
+   *
+   * <p>The scripts of {@link #OUTBOX} and {@link #INBOX} are migrations, and this method does not
+   * run those one by one. It runs a single script from the jar's folder {@code install/}, and that
+   * script has the same result as all the migrations.
    *
    * @param connection an open connection with auto-commit on. Auto-commit is required because
    *     PostgreSQL cannot create a replication slot in a transaction that has already written. This
@@ -86,7 +90,8 @@ public enum SchemaScripts {
               .formatted(folder));
     }
     try (Statement statement = connection.createStatement()) {
-      // The braces in the scripts belong to JSON, so keep the driver from reading them as JDBC escapes.
+      // The braces in the scripts belong to JSON, so keep the driver from reading them as JDBC
+      // escapes.
       statement.setEscapeProcessing(false);
       for (String sql : statements()) {
         statement.execute(sql);

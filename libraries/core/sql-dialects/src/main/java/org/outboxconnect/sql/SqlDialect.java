@@ -54,9 +54,12 @@ public interface SqlDialect {
   }
 
   /**
-   * The definition of an integer column that the database computes from an expression. The definition does not include the column's name. It must be possible to index the column.
+   * The definition of an integer column that the database computes from an expression. The
+   * definition does not include the column's name. It must be possible to index the column.
    *
-   * <p>The outbox table has one such column, whose index lets the relay skip the events that wait behind a parked event. If this method returns an empty result, the table is created without that column, and each poll has to scan past the waiting events.
+   * <p>The outbox table has one such column, whose index lets the relay skip the events that wait
+   * behind a parked event. If this method returns an empty result, the table is created without
+   * that column, and each poll has to scan past the waiting events.
    */
   default Optional<String> generatedInteger(String expression) {
     return Optional.empty();
@@ -95,7 +98,8 @@ public interface SqlDialect {
   }
 
   /**
-   * Returns the text with which a FROM clause or an UPDATE refers to a table. It is the table's name, with an index hint if the planner needs one.
+   * Returns the text with which a FROM clause or an UPDATE refers to a table. It is the table's
+   * name, with an index hint if the planner needs one.
    *
    * @param index the index to use; null for the primary key
    */
@@ -104,7 +108,8 @@ public interface SqlDialect {
   }
 
   /**
-   * The ORDER BY columns for a query of the unpublished rows. They must let the database read those rows in order from the index on {@code (published_at, position)}, without sorting them.
+   * The ORDER BY columns for a query of the unpublished rows. They must let the database read those
+   * rows in order from the index on {@code (published_at, position)}, without sorting them.
    */
   default String unpublishedOrder() {
     return "published_at, position";
@@ -132,8 +137,10 @@ public interface SqlDialect {
   /**
    * Marks the open transaction, so that the caller can later check that the same transaction is
    * still open. By default, the mark is a savepoint, which disappears when its transaction ends.
- *
- * <p>After a deadlock, many databases roll back and let the next statement begin a new transaction. An application that catches the error and continues would commit that new transaction without the earlier changes. The caller checks the mark to prevent that commit.
+   *
+   * <p>After a deadlock, many databases roll back and let the next statement begin a new
+   * transaction. An application that catches the error and continues would commit that new
+   * transaction without the earlier changes. The caller checks the mark to prevent that commit.
    */
   default TransactionMark markTransaction(Connection connection) throws SQLException {
     String savepoint = "outbox_" + Long.toHexString(ThreadLocalRandom.current().nextLong());

@@ -5,9 +5,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A selection of dead letters. It never includes dead letters that arrive after the selection was made.
+ * A selection of dead letters. It never includes dead letters that arrive after the selection was
+ * made.
  *
- * <p>To keep the records of one key in order, a consumer by default does not apply a record while an earlier record with the same key is a dead letter. The later record <i>waits behind</i> that dead letter.
+ * <p>To keep the records of one key in order, a consumer by default does not apply a record while
+ * an earlier record with the same key is a dead letter. The later record <i>waits behind</i> that
+ * dead letter.
  */
 public interface DeadLetters {
 
@@ -24,8 +27,9 @@ public interface DeadLetters {
 
   /**
    * Counts the records that are still unapplied after {@link #requestRetry} has been called on this
-   * object. The count includes the selected dead letters. It also includes the records that wait behind them, even if those records arrived after the selection was made.
-   * The default implementation counts only the selected dead letters.
+   * object. The count includes the selected dead letters. It also includes the records that wait
+   * behind them, even if those records arrived after the selection was made. The default
+   * implementation counts only the selected dead letters.
    */
   default List<Count> remaining() {
     return counts();
@@ -38,7 +42,8 @@ public interface DeadLetters {
   void discard();
 
   /**
-   * Counts the dead letters of the given consumers whose retry has been requested but has not finished. The count is not limited to this selection.
+   * Counts the dead letters of the given consumers whose retry has been requested but has not
+   * finished. The count is not limited to this selection.
    */
   long pending(List<String> consumers);
 

@@ -35,7 +35,10 @@ public interface OutboxAdmin extends Installable {
     return 0;
   }
 
-  /** Whether {@link #markPublished} has to be called, because the relay does not mark the events that it has delivered. */
+  /**
+   * Whether {@link #markPublished} has to be called, because the relay does not mark the events
+   * that it has delivered.
+   */
   default boolean needsMarking() {
     return false;
   }
@@ -52,7 +55,9 @@ public interface OutboxAdmin extends Installable {
    * Gives access to the outbox's replays, which send published events again.
    *
    * <p>The default implementation stores no history of replays. It only stores the replay's ID with
-   * each replayed event, so it does not know when a replay first started. If an operator runs the same replay again, the second run therefore cannot leave out the events that were written after the first run started. It sends those events too.
+   * each replayed event, so it does not know when a replay first started. If an operator runs the
+   * same replay again, the second run therefore cannot leave out the events that were written after
+   * the first run started. It sends those events too.
    */
   default Replays replays() {
     return new RecordedReplays(this, Optional::empty, history -> {});
@@ -71,8 +76,8 @@ public interface OutboxAdmin extends Installable {
    * events that an earlier run with the same ID has already sent. The default implementation of
    * {@link #replays} builds on this method.
    *
-   * <p>On PostgreSQL, the caller cannot choose the ID, because the database assigns replay IDs itself. This method throws an exception there. Use
-   * {@link #replays} instead.
+   * <p>On PostgreSQL, the caller cannot choose the ID, because the database assigns replay IDs
+   * itself. This method throws an exception there. Use {@link #replays} instead.
    *
    * @param id the replay's ID, which each replayed record carries in the header {@code
    *     outboxReplayId}
@@ -136,13 +141,16 @@ public interface OutboxAdmin extends Installable {
   /**
    * How an outbox is relayed.
    *
-   * @param kind the kind of relay: {@code polling}, {@code cdc} or {@code unknown}. The value is {@code switching} while the outbox moves between polling and CDC
+   * @param kind the kind of relay: {@code polling}, {@code cdc} or {@code unknown}. The value is
+   *     {@code switching} while the outbox moves between polling and CDC
    * @param isSetUp false if no relay has registered for the outbox yet, and no publication has
    *     included it
-   * @param reportsProgress whether the relay reports how far it has published. If it does not, {@link Status#delay} is unknown,
-   *     and {@link Status#oldestAge} is the age of the oldest fallback row
+   * @param reportsProgress whether the relay reports how far it has published. If it does not,
+   *     {@link Status#delay} is unknown, and {@link Status#oldestAge} is the age of the oldest
+   *     fallback row
    * @param problemCode the code of the outbox's problem, such as {@code rows_missed}, or null if
-   *     there is no problem. If there is a problem, the first entry of {@code findings} describes it, and has the rule name {@code outbox-problem}
+   *     there is no problem. If there is a problem, the first entry of {@code findings} describes
+   *     it, and has the rule name {@code outbox-problem}
    * @param findings the findings that are specific to the outbox's kind of store, such as a
    *     possible gap on PostgreSQL
    */

@@ -58,7 +58,8 @@ public interface PendingEvents {
    * @param aggregate a key that identifies the event's aggregate; events with the same key are
    *     published in order
    * @param topic the event's topic; null unless the relay has recorded it
- * @param content the event's headers and payload. Both may be null if the caller has not requested them with {@code withContent}
+   * @param content the event's headers and payload. Both may be null if the caller has not
+   *     requested them with {@code withContent}
    */
   record Pending(
       String id,

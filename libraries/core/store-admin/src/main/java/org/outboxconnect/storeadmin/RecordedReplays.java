@@ -36,9 +36,12 @@ public final class RecordedReplays implements Replays {
       new OutboxAdmin.Selection(null, null, null, null, null, null);
 
   /**
-   * One line of the history. The command's label and the criteria that select its events can be long, so the line contains them only while the replay is running.
- *
- * <p>{@code rate} is the maximum number of events that the replay sends per second. A line lacks this field if an earlier release of Outbox Connect has written the line. Those releases ignore the field when they read a line, and omit it when they write the line back.
+   * One line of the history. The command's label and the criteria that select its events can be
+   * long, so the line contains them only while the replay is running.
+   *
+   * <p>{@code rate} is the maximum number of events that the replay sends per second. A line lacks
+   * this field if an earlier release of Outbox Connect has written the line. Those releases ignore
+   * the field when they read a line, and omit it when they write the line back.
    */
   private record Entry(
       UUID command, Run run, OutboxAdmin.Selection events, @Nullable Integer rate) {
@@ -84,7 +87,8 @@ public final class RecordedReplays implements Replays {
   private long nextSaveNanos = System.nanoTime();
 
   /**
-   * Creates the object that runs the replays of an outbox. It loads the history with {@code read}, and saves the history with {@code write}.
+   * Creates the object that runs the replays of an outbox. It loads the history with {@code read},
+   * and saves the history with {@code write}.
    */
   public RecordedReplays(
       OutboxAdmin outbox, Supplier<Optional<String>> read, Consumer<String> write) {
@@ -107,9 +111,13 @@ public final class RecordedReplays implements Replays {
   /**
    * {@inheritDoc}
    *
-   * <p>The new run normally has an ID that is derived from the command. The ID is random instead if {@code again} is true, or if the history already has a run of the command.
- *
- * <p>The derived ID lets the new run continue a replay that is missing from the history. Suppose that an earlier release of Outbox Connect has started the same command without recording the run. That release has derived the same ID. {@link OutboxAdmin#replay} leaves out the events that were already sent under an ID, so the new run sends only the remaining events.
+   * <p>The new run normally has an ID that is derived from the command. The ID is random instead if
+   * {@code again} is true, or if the history already has a run of the command.
+   *
+   * <p>The derived ID lets the new run continue a replay that is missing from the history. Suppose
+   * that an earlier release of Outbox Connect has started the same command without recording the
+   * run. That release has derived the same ID. {@link OutboxAdmin#replay} leaves out the events
+   * that were already sent under an ID, so the new run sends only the remaining events.
    */
   @Override
   public Prepared prepare(

@@ -20,9 +20,11 @@ public final class ReplayHeaders {
   private ReplayHeaders() {}
 
   /**
-   * Refuses a new replay if some of its events still wait for the relay after an earlier replay. {@code events} is the number of those waiting events.
- *
- * <p>A store can keep the headers of only one replay for each event. The relay must therefore send an event with the earlier replay's headers before the event can be replayed again.
+   * Refuses a new replay if some of its events still wait for the relay after an earlier replay.
+   * {@code events} is the number of those waiting events.
+   *
+   * <p>A store can keep the headers of only one replay for each event. The relay must therefore
+   * send an event with the earlier replay's headers before the event can be replayed again.
    */
   public static void requireNoneWaiting(long events) {
     if (events > 0) {

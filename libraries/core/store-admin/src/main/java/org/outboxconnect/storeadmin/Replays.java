@@ -7,9 +7,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages the replays of one outbox. A replay sends published events again. At most one replay is unfinished at a time.
+ * Manages the replays of one outbox. A replay sends published events again. At most one replay is
+ * unfinished at a time.
  *
- * <p>An operator requests a replay with a <i>command</i>. The command's <i>label</i> is a string that describes the selected events. Two requests count as the same command if they have the same label and are meant for the same consumer. Each replay that a command starts is a <i>run</i> of that command.
+ * <p>An operator requests a replay with a <i>command</i>. The command's <i>label</i> is a string
+ * that describes the selected events. Two requests count as the same command if they have the same
+ * label and are meant for the same consumer. Each replay that a command starts is a <i>run</i> of
+ * that command.
  */
 public interface Replays {
 
@@ -22,7 +26,8 @@ public interface Replays {
   Optional<Run> latest(String label, @Nullable String consumer);
 
   /**
-   * Prepares a replay without starting it, and without changing anything in the store. The replay covers the published events that match the selection at the time of this call.
+   * Prepares a replay without starting it, and without changing anything in the store. The replay
+   * covers the published events that match the selection at the time of this call.
    *
    * @param label the command's label, which describes the selection
    * @param again whether to send the events even if an earlier run of the same command has already
@@ -59,7 +64,9 @@ public interface Replays {
    * @param events how many events the replay will send, by aggregate type
    * @param discarded how many matching events the replay omits because an operator has discarded
    *     them. A discarded event is replayed only if it is selected by its ID
-   * @param sent how many events an earlier, unrecorded run of the same command has already sent. A run is unrecorded if the store has no {@link Run} for it, which can happen if an earlier release of Outbox Connect started the run
+   * @param sent how many events an earlier, unrecorded run of the same command has already sent. A
+   *     run is unrecorded if the store has no {@link Run} for it, which can happen if an earlier
+   *     release of Outbox Connect started the run
    */
   record Prepared(Map<String, Long> events, long discarded, long sent, Supplier<Run> start) {}
 

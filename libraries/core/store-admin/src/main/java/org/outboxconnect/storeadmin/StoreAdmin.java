@@ -62,7 +62,9 @@ public interface StoreAdmin extends AutoCloseable {
 
   /**
    * Returns the findings that are too expensive to compute on every periodic check, for example
-   * because they need a scan of all stored events. {@code outboxctl doctor} calls this method. {@code outboxctl status} calls it only after a query has failed, because the findings may show the cause of the failure.
+   * because they need a scan of all stored events. {@code outboxctl doctor} calls this method.
+   * {@code outboxctl status} calls it only after a query has failed, because the findings may show
+   * the cause of the failure.
    */
   default List<Finding> inspect() {
     return List.of();

@@ -35,7 +35,9 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
   }
 
   /**
-   * Parses a URL, and separates the user and the password from it. They can be in front of the host, as in {@code scheme://user:password@host/database}, or in the parameters {@code user} and {@code password} of a JDBC URL. A {@code postgres://} URL becomes a JDBC URL.
+   * Parses a URL, and separates the user and the password from it. They can be in front of the
+   * host, as in {@code scheme://user:password@host/database}, or in the parameters {@code user} and
+   * {@code password} of a JDBC URL. A {@code postgres://} URL becomes a JDBC URL.
    *
    * @param user if not null, replaces the user in the URL
    * @param password if not null, replaces the password in the URL

@@ -37,14 +37,16 @@ import org.outboxconnect.client.consumer.RecordPosition;
  *       dead-lettered
  *   <li>{@code outbox.inbox.database.troubles}, counter: transactions that were retried because of
  *       a database problem
- *   <li>{@code outbox.inbox.payload.store.failures}, counter: failed attempts to fetch a payload from external storage such as S3. The consumer retries after such a failure
+ *   <li>{@code outbox.inbox.payload.store.failures}, counter: failed attempts to fetch a payload
+ *       from external storage such as S3. The consumer retries after such a failure
  *   <li>{@code outbox.inbox.partitions}, gauge: partitions that are assigned to this instance
  *   <li>{@code outbox.inbox.handler.running}, gauge: seconds that the current call of the handler
  *       has run; needs {@link #observe}
  *   <li>{@code outbox.inbox.partitions.waiting}, gauge: partitions that wait because a service that
  *       the handler needs is down; needs {@link #observe}
  *   <li>{@code outbox.inbox.partitions.lost}, counter: partitions that this instance lost without
- *       advance notice. The consumer group may have given them to other instances before this instance noticed the loss
+ *       advance notice. The consumer group may have given them to other instances before this
+ *       instance noticed the loss
  * </ul>
  *
  * <p>Thread-safe. Create one instance for each consumer of a process.

@@ -8,15 +8,18 @@ import java.lang.annotation.Target;
 
 /**
  * Makes a {@code @Transactional} {@code @KafkaListener} or {@code @KafkaHandler} method apply each
- * record once. The record's identity (see {@link #id}) is written to the inbox in the method's transaction, and the
- * method is not called for a duplicate. For a batch listener, the duplicates are removed from the
- * lists that the method receives as arguments.
+ * record once. The record's identity (see {@link #id}) is written to the inbox in the method's
+ * transaction, and the method is not called for a duplicate. For a batch listener, the duplicates
+ * are removed from the lists that the method receives as arguments.
  *
  * <p>The annotation does not change the listener container, its error handler or its retry topics.
  * Any exception from the method rolls the transaction back, and so does a call of {@code
- * Acknowledgment.nack}. If the method acknowledges a record, the acknowledgment takes effect after the commit.
+ * Acknowledgment.nack}. If the method acknowledges a record, the acknowledgment takes effect after
+ * the commit.
  *
- * <p>In a manual ack mode, a record counts as applied only once it is acknowledged. A method with an {@code Acknowledgment} parameter is therefore called again if an unacknowledged record is redelivered.
+ * <p>In a manual ack mode, a record counts as applied only once it is acknowledged. A method with
+ * an {@code Acknowledgment} parameter is therefore called again if an unacknowledged record is
+ * redelivered.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

@@ -9,11 +9,11 @@ import java.util.UUID;
 import org.outboxconnect.client.consumer.InboxMessage;
 
 /**
- * Marks a method that applies each event from Kafka once. The method runs in a Spring transaction that also records the
- * event in the inbox. If the method throws, the transaction rolls back and the event is retried.
- * After the last attempt, the event is dead-lettered. A failure to connect to another service is
- * treated differently: the event is not dead-lettered, and its partition waits until that service
- * is available.
+ * Marks a method that applies each event from Kafka once. The method runs in a Spring transaction
+ * that also records the event in the inbox. If the method throws, the transaction rolls back and
+ * the event is retried. After the last attempt, the event is dead-lettered. A failure to connect to
+ * another service is treated differently: the event is not dead-lettered, and its partition waits
+ * until that service is available.
  *
  * <p>{@code @Transactional("name")} selects another transaction manager. The inbox row is then
  * written to that manager's database.
@@ -28,7 +28,8 @@ import org.outboxconnect.client.consumer.InboxMessage;
  *
  * <p>The method must take at least the event or the {@code InboxMessage}. An event parameter of
  * type {@code byte[]} gets the exact payload. An event parameter whose type is an interface or base
- * class gets the events of its subtypes. For a tombstone, which is a record without a payload, the method is called only if it has no event parameter.
+ * class gets the events of its subtypes. For a tombstone, which is a record without a payload, the
+ * method is called only if it has no event parameter.
  */
 @Documented
 @Target(ElementType.METHOD)

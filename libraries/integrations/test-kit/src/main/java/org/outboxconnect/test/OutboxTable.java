@@ -87,9 +87,12 @@ record OutboxTable(
   }
 
   /**
-   * Makes the outbox accept binary payloads, and events that name their own topic. Any topic is allowed, unless a relay has already registered a list of allowed topics for the outbox. That list then stays unchanged.
- *
- * <p>This method does nothing if the current role lacks the privileges of the role that owns the outbox's functions.
+   * Makes the outbox accept binary payloads, and events that name their own topic. Any topic is
+   * allowed, unless a relay has already registered a list of allowed topics for the outbox. That
+   * list then stays unchanged.
+   *
+   * <p>This method does nothing if the current role lacks the privileges of the role that owns the
+   * outbox's functions.
    */
   void allowAllEvents(Session session, Duration timeout) throws SQLException {
     for (String sql :

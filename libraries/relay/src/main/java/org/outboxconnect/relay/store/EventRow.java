@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
  * An unpublished event as it is stored. Any part may be missing, because the relay validates the
  * row only after the store has returned it.
  *
- * @param payload the event's payload, as JSON text. The relay publishes this text unchanged, unless {@code headers} specifies a payload format other than JSON
+ * @param payload the event's payload, as JSON text. The relay publishes this text unchanged, unless
+ *     {@code headers} specifies a payload format other than JSON
  * @param headers the event's headers, as the text of a JSON object
  * @param createdAt the event's creation time, in ISO-8601 format with an offset. A store has to
  *     supply it only if {@link StoreSettings#readsCreatedAt} is true

@@ -14,7 +14,10 @@ public interface OutboxStore extends AutoCloseable {
    */
   StoreSession open() throws StoreException;
 
-  /** Counts a publish error, so that {@link #writeErrors} can later add it to the outbox's status. This method must not block. */
+  /**
+   * Counts a publish error, so that {@link #writeErrors} can later add it to the outbox's status.
+   * This method must not block.
+   */
   void countError(String cause);
 
   /**

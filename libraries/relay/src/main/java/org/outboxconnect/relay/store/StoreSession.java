@@ -15,9 +15,14 @@ import java.util.function.Predicate;
  * none of its methods. If the process freezes, the session loses its buckets within {@link
  * StoreSettings#sessionTimeout}.
  *
- * <p>A relay that has lost a bucket may still send events of that bucket to Kafka, and nothing can prevent that. Ownership alone therefore cannot keep the events in order. Instead, every owner of a bucket starts at the oldest unpublished event of each aggregate. So neither the old nor the new owner skips an unpublished event and sends a later event of the same aggregate.
+ * <p>A relay that has lost a bucket may still send events of that bucket to Kafka, and nothing can
+ * prevent that. Ownership alone therefore cannot keep the events in order. Instead, every owner of
+ * a bucket starts at the oldest unpublished event of each aggregate. So neither the old nor the new
+ * owner skips an unpublished event and sends a later event of the same aggregate.
  *
- * <p>A relay <i>confirms</i> its session before it sends the events that it has read. To confirm is to verify that the session still owns its buckets, and that the events are durable. An event is <i>durable</i> if a crash of the database cannot undo it.
+ * <p>A relay <i>confirms</i> its session before it sends the events that it has read. To confirm is
+ * to verify that the session still owns its buckets, and that the events are durable. An event is
+ * <i>durable</i> if a crash of the database cannot undo it.
  */
 public interface StoreSession extends AutoCloseable {
 
@@ -44,7 +49,10 @@ public interface StoreSession extends AutoCloseable {
     return Map.of();
   }
 
-  /** Takes ownership of each given bucket that has no owner, and returns the buckets that it has taken. */
+  /**
+   * Takes ownership of each given bucket that has no owner, and returns the buckets that it has
+   * taken.
+   */
   Set<Integer> acquire(Set<Integer> buckets) throws StoreException;
 
   /** Gives up buckets. */
@@ -52,11 +60,18 @@ public interface StoreSession extends AutoCloseable {
 
   /**
    * Reads unpublished events. The events of one aggregate are returned in order. An event is never
-   * returned before an earlier committed event of its aggregate, unless the query excludes that earlier event. Until {@link #rescan} is called, a store may skip the events that earlier reads have returned or excluded.
- *
- * <p>The relay builds the query from what it knows about the parked events and about the events' positions. A position is a number that orders the events of an aggregate. The query is <i>outdated</i> if that knowledge may be wrong. This is the case if the store has restarted the numbering of positions, if the store may have parked events itself, or if an operator has resolved some parked events.
+   * returned before an earlier committed event of its aggregate, unless the query excludes that
+   * earlier event. Until {@link #rescan} is called, a store may skip the events that earlier reads
+   * have returned or excluded.
    *
-   * @return the events, or empty if the query is outdated. After an empty result, the relay reloads the parked events and builds a new query
+   * <p>The relay builds the query from what it knows about the parked events and about the events'
+   * positions. A position is a number that orders the events of an aggregate. The query is
+   * <i>outdated</i> if that knowledge may be wrong. This is the case if the store has restarted the
+   * numbering of positions, if the store may have parked events itself, or if an operator has
+   * resolved some parked events.
+   *
+   * @return the events, or empty if the query is outdated. After an empty result, the relay reloads
+   *     the parked events and builds a new query
    */
   Optional<Batch> read(Query query) throws StoreException;
 
@@ -75,9 +90,13 @@ public interface StoreSession extends AutoCloseable {
    * #rescan}. The store may leave any of the events where they are, and never has to move an event
    * back. A store whose reads skip such events anyway need not implement this method.
    *
-   * <p>Before it calls this method, the relay must read the events through this session, and must then confirm that the session still owns its buckets (see {@link #mark}).
- *
- * <p>Suppose that this call is delayed, and that another session acquires the buckets in the meantime. The confirmation proves that the events existed before the buckets changed their owner. The new owner's first scan covers all unpublished events, whether they have been moved or not. The delayed call therefore cannot hide an event from the new owner.
+   * <p>Before it calls this method, the relay must read the events through this session, and must
+   * then confirm that the session still owns its buckets (see {@link #mark}).
+   *
+   * <p>Suppose that this call is delayed, and that another session acquires the buckets in the
+   * meantime. The confirmation proves that the events existed before the buckets changed their
+   * owner. The new owner's first scan covers all unpublished events, whether they have been moved
+   * or not. The delayed call therefore cannot hide an event from the new owner.
    */
   default void hold(List<Event> events) throws StoreException {}
 
@@ -103,7 +122,8 @@ public interface StoreSession extends AutoCloseable {
   /**
    * Marks events as published, by their IDs.
    *
-   * @param confirm whether to also verify that the session still owns its buckets, and that everything it has read is durable. The verification runs even if {@code events} is empty
+   * @param confirm whether to also verify that the session still owns its buckets, and that
+   *     everything it has read is durable. The verification runs even if {@code events} is empty
    */
   void mark(List<Event> events, boolean confirm) throws StoreException;
 
@@ -141,7 +161,8 @@ public interface StoreSession extends AutoCloseable {
   boolean awaitCommit(long maxMillis) throws StoreException, InterruptedException;
 
   /**
-   * Registers a callback that wakes the relay when events may have arrived. Only a store that learns of new events from a change feed uses the callback, and may call it from any thread.
+   * Registers a callback that wakes the relay when events may have arrived. Only a store that
+   * learns of new events from a change feed uses the callback, and may call it from any thread.
    */
   default void onChange(Runnable wakeUp) {}
 
@@ -165,7 +186,8 @@ public interface StoreSession extends AutoCloseable {
    *     maps each {@link Event#aggregate} to the position from which to exclude that aggregate's
    *     events
    * @param suspendedTypes aggregate types to exclude, because their topics are unavailable
-   * @param isSuspended tests whether an event's Kafka partition is unavailable; if it is, the event is excluded
+   * @param isSuspended tests whether an event's Kafka partition is unavailable; if it is, the event
+   *     is excluded
    */
   record Query(
       Set<Integer> buckets,
@@ -213,7 +235,8 @@ public interface StoreSession extends AutoCloseable {
   }
 
   /**
-   * A second connection that marks events as published. This connection does not own the events' buckets, and does not need to, because it marks only events that Kafka has acknowledged.
+   * A second connection that marks events as published. This connection does not own the events'
+   * buckets, and does not need to, because it marks only events that Kafka has acknowledged.
    */
   interface Marks extends AutoCloseable {
 
@@ -221,7 +244,8 @@ public interface StoreSession extends AutoCloseable {
     int mark(List<Event> events) throws StoreException;
 
     /**
-     * Whether this object marks events on several connections at once. If it does not, the relay divides the work, and marks some of the events with {@link StoreSession#mark}.
+     * Whether this object marks events on several connections at once. If it does not, the relay
+     * divides the work, and marks some of the events with {@link StoreSession#mark}.
      */
     default boolean isParallel() {
       return false;

@@ -20,7 +20,9 @@ import software.amazon.awssdk.services.dynamodb.model.TransactWriteItemsRequest;
 import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
 
 /**
- * Records which events a consumer has applied. The consumer's code that applies an event is called the <i>handler</i>. The inbox stores the event's ID in the same transaction as the handler's changes. Thread-safe.
+ * Records which events a consumer has applied. The consumer's code that applies an event is called
+ * the <i>handler</i>. The inbox stores the event's ID in the same transaction as the handler's
+ * changes. Thread-safe.
  */
 public final class DynamoDbInbox {
 
@@ -45,11 +47,16 @@ public final class DynamoDbInbox {
   }
 
   /**
-   * Runs the handler's transaction, unless the event has been applied before. The handler's actions are given in {@code request}. This method appends one more action, which inserts the event's ID, and so cancels the transaction if that ID is already in the inbox.
+   * Runs the handler's transaction, unless the event has been applied before. The handler's actions
+   * are given in {@code request}. This method appends one more action, which inserts the event's
+   * ID, and so cancels the transaction if that ID is already in the inbox.
    *
-   * @param send the function that sends the request to DynamoDB. Normally, pass {@code client::transactWriteItems}. If the transaction should also publish events, pass a function that calls {@link DynamoDbOutbox#write}.
+   * @param send the function that sends the request to DynamoDB. Normally, pass {@code
+   *     client::transactWriteItems}. If the transaction should also publish events, pass a function
+   *     that calls {@link DynamoDbOutbox#write}.
    * @throws TransactionCanceledException if the transaction is cancelled for any cause other than a
-   *     duplicate, such as a failed condition of the handler. The exception has one cancellation reason for each action, and the reasons for the handler's actions come first.
+   *     duplicate, such as a failed condition of the handler. The exception has one cancellation
+   *     reason for each action, and the reasons for the handler's actions come first.
    */
   public InboxOutcome apply(
       UUID id, TransactWriteItemsRequest request, Consumer<TransactWriteItemsRequest> send) {

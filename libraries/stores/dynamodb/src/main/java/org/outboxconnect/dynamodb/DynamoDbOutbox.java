@@ -79,7 +79,9 @@ public final class DynamoDbOutbox {
   /**
    * Creates a writer for a table such as {@code shop.outbox}, with the given settings.
    *
-   * @param rules an {@link OutboxWriter} that only supplies settings: the payload limit, the storage for large payloads, the topic pattern and the trace context. Its settings for the table, the write mode and locking are ignored
+   * @param rules an {@link OutboxWriter} that only supplies settings: the payload limit, the
+   *     storage for large payloads, the topic pattern and the trace context. Its settings for the
+   *     table, the write mode and locking are ignored
    */
   public static DynamoDbOutbox of(DynamoDbClient client, String table, OutboxWriter rules) {
     return new DynamoDbOutbox(client, table, rules);

@@ -70,7 +70,9 @@ public final class FirestoreOutbox {
   /**
    * Creates a writer for an outbox of any name.
    *
-   * @param rules an {@code OutboxWriter} that writes nothing here, and only supplies these settings: the payload limit, the storage for large payloads, the topic pattern and the trace context. Its settings for the table, the write mode and locking are ignored
+   * @param rules an {@code OutboxWriter} that writes nothing here, and only supplies these
+   *     settings: the payload limit, the storage for large payloads, the topic pattern and the
+   *     trace context. Its settings for the table, the write mode and locking are ignored
    */
   public static FirestoreOutbox of(Firestore firestore, String name, OutboxWriter rules) {
     return new FirestoreOutbox(firestore, StoredForm.requireName(name), rules);
@@ -82,7 +84,9 @@ public final class FirestoreOutbox {
   }
 
   /**
-   * Appends events in the order of the list. Each aggregate has a counter document, which holds the sequence number of its latest event. This method blocks while it reads those documents. Let the method's exceptions propagate, so that Firestore retries the transaction after a conflict.
+   * Appends events in the order of the list. Each aggregate has a counter document, which holds the
+   * sequence number of its latest event. This method blocks while it reads those documents. Let the
+   * method's exceptions propagate, so that Firestore retries the transaction after a conflict.
    *
    * @throws IllegalStateException if the transaction has already written, or the outbox is not
    *     installed
@@ -127,7 +131,9 @@ public final class FirestoreOutbox {
         // Choose the key, which is the ID of the event's document. If the outbox uses hashed keys
         // (see keySetting), the key is the event ID with a hash in front. But an event with the
         // same ID may have been stored without a hash, before the outbox switched to hashed keys.
-        // A hashed key would not collide with that event's key, so the duplicate would go unnoticed. If such an event exists, use the key without the hash, so that the commit fails as it does for any duplicate ID.
+        // A hashed key would not collide with that event's key, so the duplicate would go
+        // unnoticed. If such an event exists, use the key without the hash, so that the commit
+        // fails as it does for any duplicate ID.
         String key =
             setting.exists() && !taken.contains(row.id()) ? EventKeys.of(row.id()) : row.id();
         transaction.create(events.document(key), fields);

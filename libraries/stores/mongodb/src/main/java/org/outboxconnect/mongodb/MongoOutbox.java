@@ -28,11 +28,12 @@ import org.outboxconnect.mongodb.internal.MongoEvents;
 import org.outboxconnect.mongodb.internal.MongoStore;
 
 /**
- * Appends events inside the caller's MongoDB transaction. The events are published if, and only if, that transaction commits. This class is thread-safe.
+ * Appends events inside the caller's MongoDB transaction. The events are published if, and only if,
+ * that transaction commits. This class is thread-safe.
  *
- * <p>Each aggregate has a counter document, which supplies the sequence numbers of the aggregate's events. Two concurrent transactions
- * that append to the same aggregate conflict on that document, and {@link
- * ClientSession#withTransaction} runs one of them again.
+ * <p>Each aggregate has a counter document, which supplies the sequence numbers of the aggregate's
+ * events. Two concurrent transactions that append to the same aggregate conflict on that document,
+ * and {@link ClientSession#withTransaction} runs one of them again.
  */
 public final class MongoOutbox {
 
@@ -93,7 +94,8 @@ public final class MongoOutbox {
    * retention for the events that it publishes. If {@code retentionDays} in a relay's URL gives a
    * longer retention, that relay uses the longer one.
    *
-   * <p>The value is stored in the outbox's state collection, such as {@code outbox_state}. To change the value, the caller needs the privileges that a relay needs on that collection.
+   * <p>The value is stored in the outbox's state collection, such as {@code outbox_state}. To
+   * change the value, the caller needs the privileges that a relay needs on that collection.
    *
    * @param retention how long to keep published events; null leaves the choice to the relays, whose
    *     default is seven days

@@ -40,7 +40,8 @@ public final class Analysis {
 
   private enum Effect {
     /**
-     * The code sends a message to a broker. The code has this effect even if the send has already been reported as a dual write, or is part of the program's own outbox relay.
+     * The code sends a message to a broker. The code has this effect even if the send has already
+     * been reported as a dual write, or is part of the program's own outbox relay.
      */
     SENDS,
     WRITES,
@@ -55,7 +56,10 @@ public final class Analysis {
    * The effects of a routine or call that are passed on to its callers.
    *
    * @param publishes the published messages that have not yet been reported as part of a dual write
-   * @param notices the calls that would behave differently if the program sent its messages through the outbox. Such a call either sends a message in an exception handler, or attaches a callback to a send. A call is included only if it would run in a caller's transaction. The scanner's report warns about these calls.
+   * @param notices the calls that would behave differently if the program sent its messages through
+   *     the outbox. Such a call either sends a message in an exception handler, or attaches a
+   *     callback to a send. A call is included only if it would run in a caller's transaction. The
+   *     scanner's report warns about these calls.
    */
   private record Effects(Set<Effect> kinds, Set<Publish> publishes, Set<Place> notices) {
     Effects() {
@@ -117,7 +121,9 @@ public final class Analysis {
     if (Apis.isQuery(call) && !effects.kinds.contains(Effect.WRITES)) {
       effects.kinds.remove(Effect.MAY_CHANGE);
     }
-    // The scanned code may implement a library's broker client only with stand-ins that send nothing, such as a NullProducer. A call to that client can still be a send, because the library's real implementation may be used at run time.
+    // The scanned code may implement a library's broker client only with stand-ins that send
+    // nothing, such as a NullProducer. A call to that client can still be a send, because the
+    // library's real implementation may be used at run time.
     boolean onlyStandIns =
         Apis.isBroker(call)
             && !program.types().declares(call.type())
@@ -185,7 +191,9 @@ public final class Analysis {
   }
 
   /**
-   * Completes the description of a message, using the arguments of the call at {@code place}. The called routine publishes the message. The message can depend on a parameter of that routine in two ways:
+   * Completes the description of a message, using the arguments of the call at {@code place}. The
+   * called routine publishes the message. The message can depend on a parameter of that routine in
+   * two ways:
    *
    * <ul>
    *   <li>The parameter is the message's topic. This method then takes the topic from the call's
@@ -234,7 +242,11 @@ public final class Analysis {
           }
         });
     if (!routine.events.isEmpty() && routine.scope.isDetached() && effects.publishes.isEmpty()) {
-      // This routine is a listener that runs outside the transaction that raised its event. If the listener both sends a message and writes to the database, that dual write has already been reported. But fixing it is not enough. Suppose that the transaction that raised the event commits, and the program crashes before the listener runs. The message is then still lost. So also count the send as a send of the routines that raise the event.
+      // This routine is a listener that runs outside the transaction that raised its event. If the
+      // listener both sends a message and writes to the database, that dual write has already been
+      // reported. But fixing it is not enough. Suppose that the transaction that raised the event
+      // commits, and the program crashes before the listener runs. The message is then still lost.
+      // So also count the send as a send of the routines that raise the event.
       callsWith(Effect.SENDS, calls).stream()
           .findFirst()
           .ifPresent(
@@ -246,7 +258,8 @@ public final class Analysis {
   }
 
   /**
-   * Reports a dual write if the routine that publishes the message also changes data. Otherwise, this method returns the message, so that the routine's callers are checked next.
+   * Reports a dual write if the routine that publishes the message also changes data. Otherwise,
+   * this method returns the message, so that the routine's callers are checked next.
    */
   private Optional<Publish> pass(
       Place place, Publish inner, List<Call> writes, List<Call> changes) {

@@ -16,7 +16,8 @@ import org.outboxconnect.scan.internal.Routine.Scope;
  * begin transactions. The scanner of {@code outboxctl scan} uses these rules to find dual writes in
  * an application's source code.
  *
- * <p>Many rules depend on the name or type of a call's <i>receiver</i>, which is {@code orders} in the call {@code orders.save(order)}.
+ * <p>Many rules depend on the name or type of a call's <i>receiver</i>, which is {@code orders} in
+ * the call {@code orders.save(order)}.
  */
 final class Apis {
 
@@ -263,7 +264,11 @@ final class Apis {
   }
 
   /**
-   * Derives a scope, such as "in a transaction" or "after the commit", from the names of a method and its receiver. The scope applies to the callbacks that are passed to the method. If the method is itself a transaction hook, such as {@code afterCommit}, the scope applies to its body. If the names imply no scope, the result is {@code outer}, the scope of the surrounding code.
+   * Derives a scope, such as "in a transaction" or "after the commit", from the names of a method
+   * and its receiver. The scope applies to the callbacks that are passed to the method. If the
+   * method is itself a transaction hook, such as {@code afterCommit}, the scope applies to its
+   * body. If the names imply no scope, the result is {@code outer}, the scope of the surrounding
+   * code.
    */
   static Scope scopeOf(String receiver, String name, Scope outer) {
     String owner = receiver.toLowerCase(Locale.ROOT);

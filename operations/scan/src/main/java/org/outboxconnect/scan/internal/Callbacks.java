@@ -10,7 +10,9 @@ import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * Determines which callbacks in the scanned source code run after the commit or on another thread. An application often passes such a callback, for example a lambda, to one of its own methods. A method that receives a callback and runs it later is called a <i>helper</i> here.
+ * Determines which callbacks in the scanned source code run after the commit or on another thread.
+ * An application often passes such a callback, for example a lambda, to one of its own methods. A
+ * method that receives a callback and runs it later is called a <i>helper</i> here.
  *
  * <p>Each scanned call has a {@link Scope}, which says when the call runs relative to the database
  * transaction. This class gives the calls inside a callback the scope in which the callback is run.
@@ -47,7 +49,8 @@ final class Callbacks {
   }
 
   /**
-   * Returns the scope in which a callback runs, given that the callback is the argument of {@code call} at {@code index}. The result is empty if the callback runs in the same scope as the call.
+   * Returns the scope in which a callback runs, given that the callback is the argument of {@code
+   * call} at {@code index}. The result is empty if the callback runs in the same scope as the call.
    */
   private Optional<Scope> scopeOfArgument(Routine caller, Call call, int index, int depth) {
     Optional<Scope> named =

@@ -57,7 +57,9 @@ final class Findings {
    *
    * <p>Two kinds of code behave differently once a send goes through the outbox: a send in an
    * exception handler, and a callback that is attached to a send. The report warns about both (see
-   * {@link #caution}). The argument {@code notices} is a function that returns the places with such code. It searches a given {@link Routine} (a scanned method or function), and all code that the routine calls.
+   * {@link #caution}). The argument {@code notices} is a function that returns the places with such
+   * code. It searches a given {@link Routine} (a scanned method or function), and all code that the
+   * routine calls.
    */
   Findings(Settings settings, Transactions transactions, Function<Routine, Set<Place>> notices) {
     this.notices = notices;
@@ -78,9 +80,9 @@ final class Findings {
   }
 
   /**
-   * Records a call that publishes a message from a hook. A <i>hook</i> is code that runs after a commit.
-   * The dual write is normally reported in the transaction that triggers the hook. If the scan
-   * finds no such transaction, the dual write is reported at the hook itself.
+   * Records a call that publishes a message from a hook. A <i>hook</i> is code that runs after a
+   * commit. The dual write is normally reported in the transaction that triggers the hook. If the
+   * scan finds no such transaction, the dual write is reported at the hook itself.
    */
   void addHook(Place hook) {
     hooks.add(hook);
@@ -173,8 +175,11 @@ final class Findings {
 
   /**
    * Returns warnings about two side effects of replacing a direct send with a write to the outbox.
- *
- * <p>First, a direct send survives a rollback, but a write to the outbox does not. Suppose that an exception handler sends a message to report a failure. After the replacement, a rollback would discard that message. Second, a callback that is attached to the send would run inside the transaction.
+   *
+   * <p>First, a direct send survives a rollback, but a write to the outbox does not. Suppose that
+   * an exception handler sends a message to report a failure. After the replacement, a rollback
+   * would discard that message. Second, a callback that is attached to the send would run inside
+   * the transaction.
    */
   private String caution(Site site, @Nullable Routine transaction) {
     Routine around =

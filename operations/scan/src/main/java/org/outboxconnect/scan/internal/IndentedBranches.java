@@ -7,7 +7,9 @@ import org.outboxconnect.scan.internal.Branch.Kind;
 
 /**
  * Derives the control flow of a scanned source file from keywords and indentation, line by line.
- * The scanner uses this class for the languages that it does not parse. Each line is assigned to a {@link Branch}. A branch is a part of the control flow, such as the body of a loop or of an {@code else}.
+ * The scanner uses this class for the languages that it does not parse. Each line is assigned to a
+ * {@link Branch}. A branch is a part of the control flow, such as the body of a loop or of an
+ * {@code else}.
  */
 final class IndentedBranches {
 

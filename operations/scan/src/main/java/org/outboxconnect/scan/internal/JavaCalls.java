@@ -247,7 +247,9 @@ final class JavaCalls {
   /**
    * Converts a string expression into an {@link Argument#text()}, in which each variable is
    * replaced by a placeholder. For example, {@code Topics.PREFIX + ".events"} becomes {@code
-   * ${Topics.PREFIX}.events}. {@link Settings} later looks up the value of each placeholder by its name. The function {@code qualified} takes a variable's name, and returns the name to use in the placeholder.
+   * ${Topics.PREFIX}.events}. {@link Settings} later looks up the value of each placeholder by its
+   * name. The function {@code qualified} takes a variable's name, and returns the name to use in
+   * the placeholder.
    */
   static String text(Expression value, UnaryOperator<String> qualified) {
     if (value instanceof StringLiteralExpr literal) {

@@ -182,7 +182,9 @@ final class PatternReader {
   }
 
   /**
-   * Opens a block for the class or function that starts on a line. Returns the position in the line from which the caller should search for calls, or -1 if no class or function starts on the line. For a named function, that position is the end of the function's name.
+   * Opens a block for the class or function that starts on a line. Returns the position in the line
+   * from which the caller should search for calls, or -1 if no class or function starts on the
+   * line. For a named function, that position is the end of the function's name.
    */
   private int open(String line, int indent) {
     Block outer = blocks.getFirst();
@@ -217,7 +219,9 @@ final class PatternReader {
       openRoutine(indent, outer.owner(), method.group(name), line);
       return method.end(name);
     }
-    // A closure counts as part of the function that contains it. However, a closure that handles HTTP requests becomes a routine of its own, because one function often defines many unrelated handlers.
+    // A closure counts as part of the function that contains it. However, a closure that handles
+    // HTTP requests becomes a routine of its own, because one function often defines many unrelated
+    // handlers.
     Matcher closure = (outer.routine() == null ? CLOSURE : HANDLER).matcher(line);
     if (closure.find() && CLOSURE.matcher(line).find()) {
       openRoutine(indent, outer.owner(), "", line);

@@ -59,8 +59,9 @@ final class Program {
   }
 
   /**
-   * Returns the library types among the receiver's type and its supertypes. The receiver is the object on which the method is called. A type counts as a library type if the scanned source does not
-   * declare it.
+   * Returns the library types among the receiver's type and its supertypes. The receiver is the
+   * object on which the method is called. A type counts as a library type if the scanned source
+   * does not declare it.
    */
   List<String> libraryTypes(Routine caller, Call call) {
     return types.withAncestors(receiverType(caller, call)).stream()
@@ -146,7 +147,9 @@ final class Program {
   }
 
   /**
-   * Whether a call may reach a routine of the same name. This method is used for languages other than Java, in which the scanner cannot rely on knowing the types. The matching name alone is not enough. If the call has a receiver, the receiver's name or type must resemble the name of
+   * Whether a call may reach a routine of the same name. This method is used for languages other
+   * than Java, in which the scanner cannot rely on knowing the types. The matching name alone is
+   * not enough. If the call has a receiver, the receiver's name or type must resemble the name of
    * the routine's class or file. If the call has no receiver, the routine must be visible to the
    * caller, for example because it is in the same file or is imported.
    */

@@ -19,12 +19,17 @@ import org.outboxconnect.scan.internal.Routine.Scope;
  *
  * @param scope when the message is sent, as seen from the current routine, for example after the
  *     commit
- * @param origin the call that sends the message, if that call is in the listener of an in-process event, or in a callback that runs after the commit or on another thread; otherwise null
- * @param event the type of in-process event that the sending listener takes; empty if the listener takes any type
+ * @param origin the call that sends the message, if that call is in the listener of an in-process
+ *     event, or in a callback that runs after the commit or on another thread; otherwise null
+ * @param event the type of in-process event that the sending listener takes; empty if the listener
+ *     takes any type
  * @param topic the topic's name, in the format of {@link Argument#text()}. It is known only if the
  *     message is sent with a Spring class such as {@code KafkaTemplate}.
- * @param parameter the index of a parameter of the current routine on which the message depends, or -1 if there is none. If a listener sends the message, that parameter holds the in-process event. Otherwise, it holds the topic.
- * @param withChange whether one execution of the code can both send the message and make a call that may change data. An example of such a call is a setter of an ORM entity.
+ * @param parameter the index of a parameter of the current routine on which the message depends, or
+ *     -1 if there is none. If a listener sends the message, that parameter holds the in-process
+ *     event. Otherwise, it holds the topic.
+ * @param withChange whether one execution of the code can both send the message and make a call
+ *     that may change data. An example of such a call is a setter of an ORM entity.
  */
 record Publish(
     Kind kind,
@@ -77,7 +82,10 @@ record Publish(
   }
 
   /**
-   * Returns this message as seen from a routine that raises the in-process event, either directly or through the routines that it calls. The listener's data changes must not count as changes of the raising routine. So when the analysis moves from the listener to the raising routine, this method sets {@code withChange} to false.
+   * Returns this message as seen from a routine that raises the in-process event, either directly
+   * or through the routines that it calls. The listener's data changes must not count as changes of
+   * the raising routine. So when the analysis moves from the listener to the raising routine, this
+   * method sets {@code withChange} to false.
    */
   Publish raised(Kind how, String type, int holder) {
     return new Publish(how, scope, origin, type, topic, holder, kind != Kind.SEND && withChange);

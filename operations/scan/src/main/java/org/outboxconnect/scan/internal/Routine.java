@@ -33,7 +33,9 @@ final class Routine {
    * @param receiver the name of the object on which the method is called, such as {@code orders} in
    *     {@code this.orders.save(order)}; empty if the call names no object
    * @param type the declared type of the receiver; empty if it is unknown
-   * @param command whether the call seems to change an object that may be stored in the database, as a call of an entity's setter does. The scanner assumes such a change if the call's result is unused and the routine did not create the receiver.
+   * @param command whether the call seems to change an object that may be stored in the database,
+   *     as a call of an entity's setter does. The scanner assumes such a change if the call's
+   *     result is unused and the routine did not create the receiver.
    * @param arguments the call's arguments; null if even their number is unknown, as for a method
    *     reference
    */

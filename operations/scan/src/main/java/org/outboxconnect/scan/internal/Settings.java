@@ -37,7 +37,8 @@ final class Settings {
   private final Map<String, Map<String, String>> properties = new HashMap<>();
 
   /**
-   * The string constants, by name. Several files can declare a constant of the same name. The inner map therefore maps the path of each such file to the constant's value in that file.
+   * The string constants, by name. Several files can declare a constant of the same name. The inner
+   * map therefore maps the path of each such file to the constant's value in that file.
    */
   private final Map<String, Map<String, String>> constants = new HashMap<>();
 
@@ -48,9 +49,12 @@ final class Settings {
   }
 
   /**
-   * Reads the file's properties if it is a Spring Boot configuration file. If the file is a Maven or Gradle build file, this method only notes whether the file mentions our Spring Boot starter.
- *
- * <p>If a configuration file is malformed, the properties that have been read from its directory are discarded. They include {@code outbox.kafka.topics}, so {@link #isOutboxTopic} finds no listed topic for that directory.
+   * Reads the file's properties if it is a Spring Boot configuration file. If the file is a Maven
+   * or Gradle build file, this method only notes whether the file mentions our Spring Boot starter.
+   *
+   * <p>If a configuration file is malformed, the properties that have been read from its directory
+   * are discarded. They include {@code outbox.kafka.topics}, so {@link #isOutboxTopic} finds no
+   * listed topic for that directory.
    */
   void read(String path, String text) throws IOException {
     hasStarter |= BUILD_FILE.matcher(path).matches() && STARTER.matcher(text).find();

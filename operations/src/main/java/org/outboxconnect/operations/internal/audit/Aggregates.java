@@ -69,7 +69,9 @@ final class Aggregates {
   }
 
   /**
-   * Returns the newest of the aggregate's rows that the audit has found in Kafka so far. The newest row is the one with the highest value in the outbox's {@code position} column. The result is the row's index in {@link Rows}, or {@link HashIndex#NONE} if the audit has found none.
+   * Returns the newest of the aggregate's rows that the audit has found in Kafka so far. The newest
+   * row is the one with the highest value in the outbox's {@code position} column. The result is
+   * the row's index in {@link Rows}, or {@link HashIndex#NONE} if the audit has found none.
    */
   int newestRow(int aggregate) {
     return newestRows[aggregate];
@@ -85,7 +87,9 @@ final class Aggregates {
   }
 
   /**
-   * Whether the aggregate's last Kafka record so far is something other than the first delivery of an audited row. Such a record is a duplicate, was sent again by {@code outboxctl replay}, or belongs to no audited row.
+   * Whether the aggregate's last Kafka record so far is something other than the first delivery of
+   * an audited row. Such a record is a duplicate, was sent again by {@code outboxctl replay}, or
+   * belongs to no audited row.
    *
    * <p>In a compacted topic, the last record may have replaced the aggregate's earlier records. So
    * if the result is true for such a topic, the audit does not report the earlier records as

@@ -147,11 +147,14 @@ public final class AuditCommand extends Subcommand {
      * Compares one part of the outbox's rows with the Kafka topics. The audit divides the rows into
      * parts so that each part fits in memory.
      *
-     * <p>This method reads the rows first, and the topics afterwards. An event that was published before its row was read is therefore in its topic when the topic is read, and is not reported as missing.
+     * <p>This method reads the rows first, and the topics afterwards. An event that was published
+     * before its row was read is therefore in its topic when the topic is read, and is not reported
+     * as missing.
      *
-     * <p>Suppose that a row has no record in Kafka, and is not marked as published. Its event is either missing or merely in flight. To tell these cases apart, this method waits until the CDC
-     * relay has confirmed the current end of the WAL to its slot, and then reads the records that
-     * have arrived meanwhile. If the wait times out, the event counts as in flight.
+     * <p>Suppose that a row has no record in Kafka, and is not marked as published. Its event is
+     * either missing or merely in flight. To tell these cases apart, this method waits until the
+     * CDC relay has confirmed the current end of the WAL to its slot, and then reads the records
+     * that have arrived meanwhile. If the wait times out, the event counts as in flight.
      */
     void compare(Part part) throws Exception {
       Topics topics = new Topics(context.kafka(), context.output());

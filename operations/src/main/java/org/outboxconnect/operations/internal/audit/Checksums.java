@@ -24,8 +24,10 @@ import org.outboxconnect.records.internal.header.InvalidHeadersException;
  * record. One checksum covers the payload, and another covers the headers that the relay builds
  * from the row.
  *
- * <p>Debezium or an SMT can add further headers to the record. To leave those headers out, the record's checksum is computed only from the headers that the row's checksum covers. The names of these headers must therefore be kept for each row. That list of names is called the row's <i>shape</i>. Each distinct shape is stored once,
- * and rows refer to it by number.
+ * <p>Debezium or an SMT can add further headers to the record. To leave those headers out, the
+ * record's checksum is computed only from the headers that the row's checksum covers. The names of
+ * these headers must therefore be kept for each row. That list of names is called the row's
+ * <i>shape</i>. Each distinct shape is stored once, and rows refer to it by number.
  */
 final class Checksums {
 
@@ -36,7 +38,9 @@ final class Checksums {
 
   /**
    * The headers that are not compared. A Connect worker with a tracing agent replaces the trace
-   * context. {@code outboxctl replay}, which sends events again, replaces the headers that mark a replay. The header {@code eventId} needs no comparison, because the audit finds a record's row by that header.
+   * context. {@code outboxctl replay}, which sends events again, replaces the headers that mark a
+   * replay. The header {@code eventId} needs no comparison, because the audit finds a record's row
+   * by that header.
    */
   private static final Set<String> IGNORED =
       Set.of(
@@ -50,7 +54,9 @@ final class Checksums {
   private long uncompared;
 
   Checksums(HeaderSelection selection) {
-    // Leave the optional header createdAt out of the checksum. Even if the relay is configured to write that header, it may have sent some rows before it got that setting. The records of those rows lack the header, and would not match.
+    // Leave the optional header createdAt out of the checksum. Even if the relay is configured to
+    // write that header, it may have sent some rows before it got that setting. The records of
+    // those rows lack the header, and would not match.
     this.selection = new HeaderSelection(selection.included(), selection.excluded(), false, "");
   }
 
@@ -97,7 +103,9 @@ final class Checksums {
       return known;
     } else if (nameCharacters > MAX_NAME_CHARACTERS) {
       // The stored header names have exceeded their size limit, so store no further shape, and do
-      // not compare this row's headers. The limit also keeps the number of shapes within the range of a short. A shape normally contains at least the name eventType, which has 9 characters, so the limit is exceeded after at most 22,223 such shapes.
+      // not compare this row's headers. The limit also keeps the number of shapes within the range
+      // of a short. A shape normally contains at least the name eventType, which has 9 characters,
+      // so the limit is exceeded after at most 22,223 such shapes.
       uncompared++;
       return UNCOMPARED;
     }

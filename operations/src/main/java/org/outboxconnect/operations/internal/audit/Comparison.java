@@ -44,8 +44,11 @@ final class Comparison implements Consumer<Row> {
 
   /**
    * The topics in which a record's partition cannot be derived from its key.
- *
- * <p>If the audit finds no record for a row, it checks whether Kafka may already have deleted that record. Normally, it checks only the partition that Kafka's default partitioner chooses for the key. In these topics, the record may have been in any partition, so the audit checks all partitions.
+   *
+   * <p>If the audit finds no record for a row, it checks whether Kafka may already have deleted
+   * that record. Normally, it checks only the partition that Kafka's default partitioner chooses
+   * for the key. In these topics, the record may have been in any partition, so the audit checks
+   * all partitions.
    */
   private final Set<String> repartitioned = new HashSet<>();
 
@@ -97,7 +100,9 @@ final class Comparison implements Consumer<Row> {
   }
 
   /**
-   * Compares a Kafka record with the outbox row of the same event. A record without a row is normal, and is not reported. For example, the write mode {@code TRANSIENT} keeps no row, and housekeeping deletes old rows.
+   * Compares a Kafka record with the outbox row of the same event. A record without a row is
+   * normal, and is not reported. For example, the write mode {@code TRANSIENT} keeps no row, and
+   * housekeeping deletes old rows.
    */
   void compare(ConsumerRecord<byte[], byte[]> record) {
     int topic = topicsByName.getOrDefault(record.topic(), NONE);
@@ -238,7 +243,10 @@ final class Comparison implements Consumer<Row> {
   }
 
   /**
-   * Whether the audit has to look at the replication slot before it can classify the rows for which it has found no record. Suppose that such a row is not marked as published. If the relay has confirmed an LSN after the row's commit, the event should be in Kafka. Otherwise, the event is still in flight.
+   * Whether the audit has to look at the replication slot before it can classify the rows for which
+   * it has found no record. Suppose that such a row is not marked as published. If the relay has
+   * confirmed an LSN after the row's commit, the event should be in Kafka. Otherwise, the event is
+   * still in flight.
    */
   boolean dependsOnSlot() {
     return absentRows().anyMatch(row -> judge(row, false) != judge(row, true));

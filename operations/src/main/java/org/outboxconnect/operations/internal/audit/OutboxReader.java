@@ -36,7 +36,9 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
   private static final int COPY_HEADER_BYTES = 19;
 
   /**
-   * A query that returns SQL text: the FROM and WHERE clauses that select the audited rows. With a polling relay, the command {@code outboxctl replay} sends an event again by inserting a copy of the event's row. The clauses leave out those copies.
+   * A query that returns SQL text: the FROM and WHERE clauses that select the audited rows. With a
+   * polling relay, the command {@code outboxctl replay} sends an event again by inserting a copy of
+   * the event's row. The clauses leave out those copies.
    */
   private static final String SOURCE =
       """

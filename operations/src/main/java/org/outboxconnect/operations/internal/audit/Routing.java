@@ -59,7 +59,9 @@ public final class Routing {
 
   /**
    * Returns the routing of an outbox. If {@code --connect} is given, the routing is derived from
-   * the settings of the outbox's connector. {@code pattern} is the value of {@code --topic-pattern}. Unless it is null, the topic names come from that pattern instead of the connector's settings.
+   * the settings of the outbox's connector. {@code pattern} is the value of {@code
+   * --topic-pattern}. Unless it is null, the topic names come from that pattern instead of the
+   * connector's settings.
    */
   public static Routing of(Context context, Outbox outbox, @Nullable String pattern) {
     List<Connector> connectors = context.hasConnect() ? context.connectorsOf(outbox) : List.of();
@@ -70,7 +72,9 @@ public final class Routing {
   }
 
   /**
-   * Returns the routing of the first connector, or the default routing if the list is empty. {@code pattern} is the value of {@code --topic-pattern}. Unless it is null, the topic names come from that pattern, whether or not there is a connector.
+   * Returns the routing of the first connector, or the default routing if the list is empty. {@code
+   * pattern} is the value of {@code --topic-pattern}. Unless it is null, the topic names come from
+   * that pattern, whether or not there is a connector.
    */
   public static Routing of(List<Connector> connectors, @Nullable String pattern) {
     ConnectorModel connector =

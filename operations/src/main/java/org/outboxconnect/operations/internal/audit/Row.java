@@ -80,7 +80,8 @@ final class Row implements OutboxRow {
   }
 
   /**
-   * Returns the column's text if the column is needed to build the Kafka record's headers. Returns null for any other column.
+   * Returns the column's text if the column is needed to build the Kafka record's headers. Returns
+   * null for any other column.
    */
   @Override
   public @Nullable String nullableText(Column column) {

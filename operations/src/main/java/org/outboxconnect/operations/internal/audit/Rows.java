@@ -27,7 +27,9 @@ final class Rows {
     PARKED,
     QUARANTINED,
     /**
-     * The audit has read a Kafka record for this row. An operator can also send an event again with {@code outboxctl replay}. For a record from that command, the audit sets {@link #REPLAYED} instead.
+     * The audit has read a Kafka record for this row. An operator can also send an event again with
+     * {@code outboxctl replay}. For a record from that command, the audit sets {@link #REPLAYED}
+     * instead.
      */
     ARRIVED,
     REPLAYED,
@@ -36,8 +38,12 @@ final class Rows {
   }
 
   /**
-   * The checksums of the payload and the headers of a row or record. Debezium or an SMT can add headers to the record, so the header checksum covers only the headers that the relay builds from the row. Which headers those are can differ from row to row.
- * @param shape the number under which {@link Checksums} has stored the names of the covered headers
+   * The checksums of the payload and the headers of a row or record. Debezium or an SMT can add
+   * headers to the record, so the header checksum covers only the headers that the relay builds
+   * from the row. Which headers those are can differ from row to row.
+   *
+   * @param shape the number under which {@link Checksums} has stored the names of the covered
+   *     headers
    */
   record Content(int payload, int headers, short shape) {}
 

@@ -23,8 +23,8 @@ import org.outboxconnect.operations.internal.cli.Progress;
 import org.outboxconnect.operations.internal.server.Kafka;
 
 /**
- * Reads, for {@code outboxctl audit}, the committed records that a set of topics currently holds. This class also notes where Kafka's
- * retention or compaction may have removed records.
+ * Reads, for {@code outboxctl audit}, the committed records that a set of topics currently holds.
+ * This class also notes where Kafka's retention or compaction may have removed records.
  */
 final class Topics {
 
@@ -43,7 +43,9 @@ final class Topics {
   private final Set<String> compacted = new HashSet<>();
 
   /**
-   * The timestamp of the first remaining record, by partition. A partition has an entry only if Kafka has deleted old records from it. The value is {@link #NO_RECORD_YET} until that record has been read.
+   * The timestamp of the first remaining record, by partition. A partition has an entry only if
+   * Kafka has deleted old records from it. The value is {@link #NO_RECORD_YET} until that record
+   * has been read.
    */
   private final Map<TopicPartition, Long> deletedUntil = new HashMap<>();
 

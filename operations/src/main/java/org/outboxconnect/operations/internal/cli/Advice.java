@@ -27,7 +27,10 @@ final class Advice {
   /**
    * The database on which the running command works; null until the command first uses it.
    *
-   * <p>If the running command has found the outbox in a schema outside the search path, {@code database} knows the name of that schema. Every suggested command then gets the name as {@code --schema}. Only {@code install} needs the option, because the other commands can find the schema by themselves.
+   * <p>If the running command has found the outbox in a schema outside the search path, {@code
+   * database} knows the name of that schema. Every suggested command then gets the name as {@code
+   * --schema}. Only {@code install} needs the option, because the other commands can find the
+   * schema by themselves.
    */
   @Nullable PostgresDatabase database;
 

@@ -106,8 +106,9 @@ public final class Context implements AutoCloseable {
   }
 
   /**
-   * Returns the name of one of the outbox's database roles, for use in an error message. The argument selects the role by its purpose, such as {@code monitor} or {@code owner}. If the name cannot be determined, this
-   * method returns a description such as "the outbox's monitor role".
+   * Returns the name of one of the outbox's database roles, for use in an error message. The
+   * argument selects the role by its purpose, such as {@code monitor} or {@code owner}. If the name
+   * cannot be determined, this method returns a description such as "the outbox's monitor role".
    */
   public String role(String purpose) {
     String unknown = "the outbox's %s role".formatted(purpose);

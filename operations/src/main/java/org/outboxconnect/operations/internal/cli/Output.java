@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
 
 /**
- * Prints the results of a command. In table format, each result is printed at once. In JSON format, the results are collected as the fields of one object, which is printed at the end. That object also contains the lines passed to {@link #message}, which are printed at once on standard error too.
+ * Prints the results of a command. In table format, each result is printed at once. In JSON format,
+ * the results are collected as the fields of one object, which is printed at the end. That object
+ * also contains the lines passed to {@link #message}, which are printed at once on standard error
+ * too.
  */
 public final class Output {
 
@@ -45,7 +48,8 @@ public final class Output {
 
   /**
    * Completes the outboxctl commands in a text like {@link #advice(String)}, and also adds the
-   * given schema as {@code --schema}. Use this method if the database has outbox installations in several schemas, and the text is about one of those installations.
+   * given schema as {@code --schema}. Use this method if the database has outbox installations in
+   * several schemas, and the text is about one of those installations.
    */
   public String advice(String text, @Nullable String schema) {
     return advice.complete(text, schema);

@@ -8,7 +8,8 @@ import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.Sql;
 
 /**
- * Checks whether other services on the same server can read or write this database's events with their login roles.
+ * Checks whether other services on the same server can read or write this database's events with
+ * their login roles.
  */
 record AccessChecks(PostgresDatabase database, Report report, Roles roles) {
 
@@ -16,9 +17,12 @@ record AccessChecks(PostgresDatabase database, Report report, Roles roles) {
       "login.rolcanlogin AND NOT login.rolsuper AND has_database_privilege(login.oid, current_database(), 'CONNECT')";
 
   /**
-   * Finds the outbox group roles that this database shares with another database on the server. A role is shared if it meets two conditions. First, it has privileges in the other database. Second, it is one of the group roles of this database's outbox, or inherits from one of them.
- *
- * <p>The query returns two lists: the other databases, and the affected logins. A login is affected if it has a shared role, and may connect to both databases.
+   * Finds the outbox group roles that this database shares with another database on the server. A
+   * role is shared if it meets two conditions. First, it has privileges in the other database.
+   * Second, it is one of the group roles of this database's outbox, or inherits from one of them.
+   *
+   * <p>The query returns two lists: the other databases, and the affected logins. A login is
+   * affected if it has a shared role, and may connect to both databases.
    */
   private static final String SHARED =
       """
@@ -38,7 +42,9 @@ record AccessChecks(PostgresDatabase database, Report report, Roles roles) {
   /**
    * Finds the login roles that are unrelated to the outbox, but have the replication privilege and
    * may connect to this database. Such a login can read events, because logical decoding ignores
-   * table privileges. The query leaves out the logins that are meant to replicate. A login counts as such if a standby uses it, if it is currently connected to this database, or if it is a member of this outbox's owner role or relay role.
+   * table privileges. The query leaves out the logins that are meant to replicate. A login counts
+   * as such if a standby uses it, if it is currently connected to this database, or if it is a
+   * member of this outbox's owner role or relay role.
    */
   private static final String OTHER_REPLICATORS =
       """

@@ -26,7 +26,8 @@ import org.outboxconnect.storeadmin.Finding;
 
 /**
  * Runs the checks that apply to every store, and the PostgreSQL checks of slots, grants and adopted
- * tables. An adopted table is an application's own outbox table, from which a trigger forwards each new row to a standard outbox.
+ * tables. An adopted table is an application's own outbox table, from which a trigger forwards each
+ * new row to a standard outbox.
  */
 final class DatabaseChecks {
 
@@ -164,7 +165,8 @@ final class DatabaseChecks {
     for (Finding found : List.copyOf(findings)) {
       if (found.rule().equals(FindingKind.STANDBY_BLOCKS_COMMITS.rule()) && !report.isProduction) {
         // Without --production, report a standby that blocks commits only as advice, which does not
-        // affect the exit code. The reason is compatibility: a setup that gets the exit code 0 from an earlier release of outboxctl doctor should get 0 from this release too.
+        // affect the exit code. The reason is compatibility: a setup that gets the exit code 0 from
+        // an earlier release of outboxctl doctor should get 0 from this release too.
         findings.remove(found);
         report.adviseOfAlert(found);
       }
@@ -259,7 +261,8 @@ final class DatabaseChecks {
   /**
    * Recommends a safety copy of every event if the server can invalidate the slot. The
    * recommendation is reported as advice, which does not affect the exit code, even with {@code
-   * --production}. The reason is compatibility: a setup that gets the exit code 0 from an earlier release of {@code outboxctl doctor} should get 0 from this release too.
+   * --production}. The reason is compatibility: a setup that gets the exit code 0 from an earlier
+   * release of {@code outboxctl doctor} should get 0 from this release too.
    */
   private void adviseCopies(List<Outbox> outboxes) throws SQLException {
     for (Outbox outbox : outboxes) {

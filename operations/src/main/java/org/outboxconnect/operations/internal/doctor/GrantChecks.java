@@ -147,7 +147,10 @@ final class GrantChecks {
             // outbox_monitor, so the monitor's login needs that grant.
             continue;
           }
-          // The hint from outbox_report_grants contains a REVOKE statement, which is normally shown as the fix. A statement that revokes from PUBLIC can be too long to show. For example, after pg_restore --no-acl, PUBLIC may execute every function, and the statement lists them all. So for a grant to PUBLIC, recommend outboxctl install instead.
+          // The hint from outbox_report_grants contains a REVOKE statement, which is normally shown
+          // as the fix. A statement that revokes from PUBLIC can be too long to show. For example,
+          // after pg_restore --no-acl, PUBLIC may execute every function, and the statement lists
+          // them all. So for a grant to PUBLIC, recommend outboxctl install instead.
           String fix =
               revoke.endsWith(" FROM PUBLIC CASCADE;")
                   ? "run `outboxctl install`"

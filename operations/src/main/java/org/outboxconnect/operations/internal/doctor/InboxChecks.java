@@ -60,7 +60,9 @@ final class InboxChecks {
       return;
     }
     new HardeningChecks(database, report).inboxRowSecurity(schema.get());
-    // The client library accepts only schema names that match this pattern. If the schema has any other name, consumers have to find the inbox's tables through the search path, so this check does the same.
+    // The client library accepts only schema names that match this pattern. If the schema has any
+    // other name, consumers have to find the inbox's tables through the search path, so this check
+    // does the same.
     Optional<String> named = schema.filter(name -> name.matches("[\\w-]{1,63}"));
     Backend.of(database.connection())
         .findDefect(named.map(InboxSchema::named).orElse(InboxSchema.SEARCH_PATH))
@@ -91,7 +93,11 @@ final class InboxChecks {
         "Pruning after %s could let an event be applied twice, so outboxctl cleanup refuses, and the inbox grows"
             .formatted(keep);
     switch (reason.kind()) {
-      // If a topic keeps its records for longer than the inbox keeps its rows, a consumer could apply old records again. That can happen if its offsets are reset (OFFSETS_SET_BACK), or if they expire (OFFSETS_EXPIRE). The option --trust-offsets accepts both risks at once, so OFFSETS_EXPIRE never occurs without OFFSETS_SET_BACK. One warning is enough, so only OFFSETS_SET_BACK is reported.
+      // If a topic keeps its records for longer than the inbox keeps its rows, a consumer could
+      // apply old records again. That can happen if its offsets are reset (OFFSETS_SET_BACK), or if
+      // they expire (OFFSETS_EXPIRE). The option --trust-offsets accepts both risks at once, so
+      // OFFSETS_EXPIRE never occurs without OFFSETS_SET_BACK. One warning is enough, so only
+      // OFFSETS_SET_BACK is reported.
       case OFFSETS_EXPIRE -> {}
       case CONSUMER_UNKNOWN, KAFKA_UNREADABLE, NO_OFFSETS ->
           report.unchecked("Inbox pruning", reason.problem());

@@ -32,7 +32,10 @@ final class NeighbourChecks {
       "SELECT schemaname || '.' || tablename FROM pg_publication_tables WHERE pubname = ?::name ORDER BY 1";
 
   /**
-   * Tells whether a slot that uses the plugin pgoutput is inactive. This query serves to detect a logical replication subscriber that keeps failing, for example because it lacks one of our tables. Such a subscriber reconnects every five seconds but stays connected only for a moment, so its slot is inactive most of the time.
+   * Tells whether a slot that uses the plugin pgoutput is inactive. This query serves to detect a
+   * logical replication subscriber that keeps failing, for example because it lacks one of our
+   * tables. Such a subscriber reconnects every five seconds but stays connected only for a moment,
+   * so its slot is inactive most of the time.
    */
   private static final String IS_UNREAD =
       "SELECT NOT active FROM pg_replication_slots WHERE slot_name = ? AND plugin = 'pgoutput'";

@@ -9,7 +9,11 @@ import org.outboxconnect.operations.internal.server.Outbox;
  * Reports those findings about a connector that can be fixed only by changing the format of its
  * Kafka records.
  *
- * <p>An <i>adopted table</i> is an application's own outbox table. A trigger forwards its new rows to a standard outbox. The events of an adopted table already have consumers, and changing the format could break those consumers. So if the connector relays an adopted table, this class reports the findings only as advice. Advice does not affect the exit code of {@code outboxctl doctor}.
+ * <p>An <i>adopted table</i> is an application's own outbox table. A trigger forwards its new rows
+ * to a standard outbox. The events of an adopted table already have consumers, and changing the
+ * format could break those consumers. So if the connector relays an adopted table, this class
+ * reports the findings only as advice. Advice does not affect the exit code of {@code outboxctl
+ * doctor}.
  */
 record RecordFormat(Context context, Report report, Relay relay) {
 
@@ -24,7 +28,9 @@ record RecordFormat(Context context, Report report, Relay relay) {
     return switch (finding.rule()) {
       case "payload-expansion", "payload-quoted", "key-converter", "headers-quoted" -> true;
       case "converter-of-worker" -> true;
-      // Leave out a finding about StringConverter or OutboxConverter. These two converters cause a finding only if the record's value is a Connect Struct, which they send as the text "Struct{…}". That text is always a mistake, so the finding must not be reduced to advice.
+      // Leave out a finding about StringConverter or OutboxConverter. These two converters cause a
+      // finding only if the record's value is a Connect Struct, which they send as the text
+      // "Struct{…}". That text is always a mistake, so the finding must not be reduced to advice.
       case "value-converter" ->
           !relay
               .connector()

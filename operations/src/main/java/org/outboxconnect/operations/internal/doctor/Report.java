@@ -53,7 +53,8 @@ final class Report {
   }
 
   /**
-   * The name under which stores other than PostgreSQL report parked events. On PostgreSQL, the same rule has a different name. Both names are kept, because released versions use them.
+   * The name under which stores other than PostgreSQL report parked events. On PostgreSQL, the same
+   * rule has a different name. Both names are kept, because released versions use them.
    */
   static final String EVENTS_PARKED = "events-parked";
 
@@ -65,7 +66,8 @@ final class Report {
           List.of(FindingKind.EVENTS_PARKED.rule()));
 
   /**
-   * Whether {@code --production} is given. With that option, the command checks not only that the setup works, but also that it follows the recommendations for production.
+   * Whether {@code --production} is given. With that option, the command checks not only that the
+   * setup works, but also that it follows the recommendations for production.
    */
   final boolean isProduction;
 
@@ -183,7 +185,10 @@ final class Report {
   }
 
   /**
-   * Notes that the rules about trends, such as a slot that is filling up, were not checked. These rules need a history of measurements, which only the monitor has. The report lists them separately from the other omitted checks, because no option or privilege would let {@code outboxctl doctor} check them.
+   * Notes that the rules about trends, such as a slot that is filling up, were not checked. These
+   * rules need a history of measurements, which only the monitor has. The report lists them
+   * separately from the other omitted checks, because no option or privilege would let {@code
+   * outboxctl doctor} check them.
    */
   void omitTrends() {
     hasTrends = true;

@@ -7,7 +7,9 @@ import org.outboxconnect.operations.internal.server.Roles;
 
 /**
  * Finds roles that were probably granted the wrong outbox role. There are two kinds of outbox role.
- * A shared role, such as {@code outbox_writer}, exists once for the whole server. The other kind belongs to one installation of the outbox schema, and has a suffix, as in {@code outbox_writer_shop}.
+ * A shared role, such as {@code outbox_writer}, exists once for the whole server. The other kind
+ * belongs to one installation of the outbox schema, and has a suffix, as in {@code
+ * outbox_writer_shop}.
  *
  * <p>Suppose that {@code outbox_writer} gives access to the outbox in the database {@code billing},
  * but not to the outbox in {@code shop}. If a member of {@code outbox_writer} seems to use only
@@ -17,7 +19,8 @@ import org.outboxconnect.operations.internal.server.Roles;
 record StrayGrants(PostgresDatabase database, Report report, Roles roles) {
 
   /**
-   * Finds each member of a shared role that has access to one outbox through that role, but seems to need another outbox. A role membership applies to the whole server, so it does not show
+   * Finds each member of a shared role that has access to one outbox through that role, but seems
+   * to need another outbox. A role membership applies to the whole server, so it does not show
    * which database the member uses. The query infers that database from the member's objects,
    * privileges and sessions. It ignores the CONNECT privilege, because that privilege is often
    * granted to every login role.

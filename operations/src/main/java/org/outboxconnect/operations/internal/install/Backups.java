@@ -18,7 +18,8 @@ import org.outboxconnect.operations.internal.server.Tables;
  * Keeps the {@code pg_dump} backups of a database working after {@code install} has added our
  * tables. A role that runs {@code pg_dump} must be able to read those tables, but read access also
  * reveals the events' payloads. {@code install} therefore grants read access only to the database's
- * owner, and only if no other role writes events. For any other role that can dump the database, {@code install} prints the GRANT statement instead of running it.
+ * owner, and only if no other role writes events. For any other role that can dump the database,
+ * {@code install} prints the GRANT statement instead of running it.
  */
 final class Backups {
 
@@ -66,7 +67,11 @@ final class Backups {
    */
   void planOutbox(Migrations outbox, Roles roles, Set<String> writers) throws SQLException {
     boolean isNew = outbox.installed() == 0;
-    // An installation has its own roles, such as outbox_writer_shop. There are also server-wide roles (Roles.SHARED), such as outbox_writer. The first installation on a server makes each server-wide role a member of its own matching role. An existing member of outbox_writer then becomes a writer of the new outbox. For a first installation, therefore, look for writers among the members of the server-wide roles too.
+    // An installation has its own roles, such as outbox_writer_shop. There are also server-wide
+    // roles (Roles.SHARED), such as outbox_writer. The first installation on a server makes each
+    // server-wide role a member of its own matching role. An existing member of outbox_writer then
+    // becomes a writer of the new outbox. For a first installation, therefore, look for writers
+    // among the members of the server-wide roles too.
     List<Roles> groups =
         isNew && Roles.isFirst(database) ? List.of(roles, Roles.SHARED) : List.of(roles);
     boolean hasOtherWriters =

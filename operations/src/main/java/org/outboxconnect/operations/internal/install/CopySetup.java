@@ -88,7 +88,10 @@ final class CopySetup {
   void planNewOutbox(Adoption adoption) throws SQLException {
     String table = target.planned().table();
     // The last argument of CopyAdvice.of names this outbox's own slots, which must not count as
-    // other slots. A new outbox normally has no slot yet. If a slot with the planned name already exists, it serves another outbox too, and so counts as one of the other slots. The exception is a slot that --adopt takes over from the adopted table's previous relay. That slot is this outbox's own.
+    // other slots. A new outbox normally has no slot yet. If a slot with the planned name already
+    // exists, it serves another outbox too, and so counts as one of the other slots. The exception
+    // is a slot that --adopt takes over from the adopted table's previous relay. That slot is this
+    // outbox's own.
     CopyAdvice advice =
         CopyAdvice.of(database, table, adoption.hasSlot() ? target.planned().slots() : List.of());
     if (advice == null || mayHaveCopySetting(table)) {

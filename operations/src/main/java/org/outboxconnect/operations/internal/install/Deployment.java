@@ -80,7 +80,9 @@ final class Deployment {
    *
    * <p>A connector is <i>unconfirmed</i> if its settings fit this outbox but could also refer to
    * another database; see {@link Readers}. An unconfirmed connector counts as the existing relay
-   * only if the database shows that a relay is at work: a slot of this outbox is active, or a polling relay is connected. {@code install} never changes an unconfirmed connector, even if it counts as the existing relay.
+   * only if the database shows that a relay is at work: a slot of this outbox is active, or a
+   * polling relay is connected. {@code install} never changes an unconfirmed connector, even if it
+   * counts as the existing relay.
    */
   private void selectExisting() throws SQLException {
     boolean isPolling = target.relay() == Relay.POLLING;
@@ -273,7 +275,9 @@ final class Deployment {
     } else {
       // Move the connector from Debezium's PostgresConnector to OutboxCdcSource. Remove the table
       // filters, Debezium's guardrail.* settings and the heartbeat query, because OutboxCdcSource
-      // does not need them. If these settings stayed, OutboxCdcSource would ignore most of them, but a table filter could do harm. If the filter excluded an outbox that is added later, OutboxCdcSource would reject the configuration.
+      // does not need them. If these settings stayed, OutboxCdcSource would ignore most of them,
+      // but a table filter could do harm. If the filter excluded an outbox that is added later,
+      // OutboxCdcSource would reject the configuration.
       result
           .config()
           .keySet()

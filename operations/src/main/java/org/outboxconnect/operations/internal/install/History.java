@@ -20,7 +20,11 @@ import org.outboxconnect.schema.SchemaScripts;
  * adds an entry to this history table for each migration that it applies. Without that entry,
  * Flyway or Liquibase would run the migration again and fail.
  *
- * <p>To add an entry, this class has to know the migration's Flyway version or Liquibase ID. The class knows these only if the user has set up the tool as docs/guides/install.md describes, which is called the <i>documented setup</i>. With Flyway, that setup has a history table that contains only our migrations, under our version numbers. With Liquibase, it gives our change sets IDs such as {@code outbox-1}.
+ * <p>To add an entry, this class has to know the migration's Flyway version or Liquibase ID. The
+ * class knows these only if the user has set up the tool as docs/guides/install.md describes, which
+ * is called the <i>documented setup</i>. With Flyway, that setup has a history table that contains
+ * only our migrations, under our version numbers. With Liquibase, it gives our change sets IDs such
+ * as {@code outbox-1}.
  */
 record History(String table, boolean isFlyway) {
 

@@ -173,8 +173,11 @@ public final class InstallCommand extends Subcommand {
    * The repairs that an existing installation may need before {@code install} plans its other
    * steps. They run in this order, and each repair can be planned only after the previous repair
    * has been applied. {@link Registration} plans all three.
- *
- * <p>{@code OWNERS} gives the tables and functions the same owner, if their owners differ. {@code RESTORE} registers the outboxes again if a TRUNCATE of all tables has emptied the registry. {@code DETACH} registers a new slot name if this database is a copy whose registry still names the slot of the original database.
+   *
+   * <p>{@code OWNERS} gives the tables and functions the same owner, if their owners differ. {@code
+   * RESTORE} registers the outboxes again if a TRUNCATE of all tables has emptied the registry.
+   * {@code DETACH} registers a new slot name if this database is a copy whose registry still names
+   * the slot of the original database.
    */
   private enum Correction {
     OWNERS,
@@ -423,11 +426,18 @@ public final class InstallCommand extends Subcommand {
   }
 
   /**
-   * Whether a PostgreSQL event trigger could refuse the DDL that regenerates the write functions. A relay runs that DDL when it registers at its first start. If the result is true, {@code install} generates the write functions for the relay in advance, so that the relay does not have to run the DDL.
- *
- * <p>If {@code install} creates the connector itself, it knows which write functions the relay needs. This method then counts every enabled event trigger for that DDL.
- *
- * <p>Otherwise the user may deploy a different kind of relay than {@code install} expects, and the functions that were generated in advance would be the wrong ones. To take that risk only where necessary, this method then counts only a trigger that can raise an error. It ignores a trigger that merely audits DDL.
+   * Whether a PostgreSQL event trigger could refuse the DDL that regenerates the write functions. A
+   * relay runs that DDL when it registers at its first start. If the result is true, {@code
+   * install} generates the write functions for the relay in advance, so that the relay does not
+   * have to run the DDL.
+   *
+   * <p>If {@code install} creates the connector itself, it knows which write functions the relay
+   * needs. This method then counts every enabled event trigger for that DDL.
+   *
+   * <p>Otherwise the user may deploy a different kind of relay than {@code install} expects, and
+   * the functions that were generated in advance would be the wrong ones. To take that risk only
+   * where necessary, this method then counts only a trigger that can raise an error. It ignores a
+   * trigger that merely audits DDL.
    *
    * @param knowsRelay whether {@code install} creates the connector itself
    */

@@ -20,7 +20,10 @@ import org.outboxconnect.schema.SchemaScripts;
 public final class LeftoverSlot {
 
   /**
-   * Finds the leftover slots. PostgreSQL does not record which publication is used with a slot, so the query pairs each slot with the publication of the same name. The slot is a leftover if that publication has no tables, and has the options that our script {@code admin/2_publication.sql} sets.
+   * Finds the leftover slots. PostgreSQL does not record which publication is used with a slot, so
+   * the query pairs each slot with the publication of the same name. The slot is a leftover if that
+   * publication has no tables, and has the options that our script {@code admin/2_publication.sql}
+   * sets.
    */
   private static final String SLOTS =
       """

@@ -23,9 +23,13 @@ import org.postgresql.util.PasswordUtil;
 /**
  * Plans the connector's login role and its password.
  *
- * <p>Roles belong to the whole server, so an existing role may serve another database. {@code outboxctl install} therefore changes the password only of a role that it has itself created for this database. The command recognizes its own roles by the comment that it sets on them.
+ * <p>Roles belong to the whole server, so an existing role may serve another database. {@code
+ * outboxctl install} therefore changes the password only of a role that it has itself created for
+ * this database. The command recognizes its own roles by the comment that it sets on them.
  *
- * <p>The command can also generate a password. It replaces the password of one of its own roles with a generated password only if the current password did not come from the user, and no connector or database session uses the role.
+ * <p>The command can also generate a password. It replaces the password of one of its own roles
+ * with a generated password only if the current password did not come from the user, and no
+ * connector or database session uses the role.
  */
 final class Login {
 
@@ -137,7 +141,8 @@ final class Login {
    * Plans the steps that create or update the login role, and that grant it its privileges.
    *
    * @param current the role that an existing connector uses, if it is known
-   * @param connectors all connectors of the Connect cluster, or null if the plan does not create a new connector
+   * @param connectors all connectors of the Connect cluster, or null if the plan does not create a
+   *     new connector
    * @return the connector settings {@code database.user} and {@code database.password}
    */
   Map<String, String> plan(@Nullable String current, @Nullable List<Connector> connectors)
@@ -237,7 +242,9 @@ final class Login {
 
   /**
    * Runs the statement that creates or alters the role. If another database session has just
-   * created the role, this method fails instead of altering that role. The other session may be a concurrent {@code install}, which configures its connector with the role's password. Altering the role could replace that password.
+   * created the role, this method fails instead of altering that role. The other session may be a
+   * concurrent {@code install}, which configures its connector with the role's password. Altering
+   * the role could replace that password.
    */
   private void defineRole(String sql) throws SQLException {
     try {

@@ -54,9 +54,14 @@ record Migrations(SchemaScripts part, String schema, int installed) {
       """;
 
   /**
-   * Finds the user's objects that wrongly belong to an outbox's owner role. The name of an owner role is {@code outbox_owner}, or begins with {@code outbox_owner_}. The query examines only the objects whose signatures it receives as a parameter. {@link #warnOfSeized} passes the signature of each object that the user has created under a name that our migrations also use.
+   * Finds the user's objects that wrongly belong to an outbox's owner role. The name of an owner
+   * role is {@code outbox_owner}, or begins with {@code outbox_owner_}. The query examines only the
+   * objects whose signatures it receives as a parameter. {@link #warnOfSeized} passes the signature
+   * of each object that the user has created under a name that our migrations also use.
    *
-   * <p>The user chooses the name of an outbox table, so an outbox table can be among the examined objects. The query leaves outbox tables out, because they are meant to belong to the owner role.
+   * <p>The user chooses the name of an outbox table, so an outbox table can be among the examined
+   * objects. The query leaves outbox tables out, because they are meant to belong to the owner
+   * role.
    */
   private static final String SEIZED =
       """
@@ -127,7 +132,8 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   }
 
   /**
-   * Returns the objects in the schema whose names our migrations use. Each of these objects was created either by our migrations or by the user.
+   * Returns the objects in the schema whose names our migrations use. Each of these objects was
+   * created either by our migrations or by the user.
    */
   Namesakes namesakes(PostgresDatabase database) throws SQLException {
     return Namesakes.read(database.connection(), SchemaPart.of(part), schema, installed);
@@ -227,7 +233,10 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   }
 
   /**
-   * Tells the user where a new installation goes. If the database already has an installation, this method warns that a second one will be created. Otherwise, the installation may be going into the user's schema only because {@code --schema} was not given. The plan then gets a note that says how many objects the installation adds to that schema.
+   * Tells the user where a new installation goes. If the database already has an installation, this
+   * method warns that a second one will be created. Otherwise, the installation may be going into
+   * the user's schema only because {@code --schema} was not given. The plan then gets a note that
+   * says how many objects the installation adds to that schema.
    *
    * <p>The warning about a second installation is printed directly instead of being added to the
    * plan, because {@code --print-sql} does not show the plan's warnings.
@@ -291,8 +300,10 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   }
 
   /**
-   * Warns about objects that belong to the outbox's owner role but are not part of the outbox. The migrations of an earlier release may have given a user's object to that role, because the object had the same name as one of our objects. The previous owner was not recorded, so only the user can
-   * restore the ownership.
+   * Warns about objects that belong to the outbox's owner role but are not part of the outbox. The
+   * migrations of an earlier release may have given a user's object to that role, because the
+   * object had the same name as one of our objects. The previous owner was not recorded, so only
+   * the user can restore the ownership.
    */
   private void warnOfSeized(Plan plan, Namesakes namesakes) throws SQLException {
     String[] foreign =

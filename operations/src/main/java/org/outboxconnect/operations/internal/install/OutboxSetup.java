@@ -138,8 +138,10 @@ final class OutboxSetup {
   }
 
   /**
-   * Warns if the shared roles are already in use on this server. The shared roles are the server-wide roles without a suffix, such as {@code outbox_writer}. If they are in use, granting one of them to a service does not give the service access to this installation. The warning is printed directly, because {@code
-   * --print-sql} does not show the plan's warnings.
+   * Warns if the shared roles are already in use on this server. The shared roles are the
+   * server-wide roles without a suffix, such as {@code outbox_writer}. If they are in use, granting
+   * one of them to a service does not give the service access to this installation. The warning is
+   * printed directly, because {@code --print-sql} does not show the plan's warnings.
    */
   private void warnOfSharedRoles(Roles roles) throws SQLException {
     if (!Roles.isFirst(database)) {
@@ -186,7 +188,10 @@ final class OutboxSetup {
   }
 
   /**
-   * Plans to let the outbox accept binary payloads and tombstones. Without this step, the outbox would refuse such events until the connector has started and registered. Writers would have to wait for the connector, and so would the {@link Adoption} of an existing table whose payload column has the type bytea.
+   * Plans to let the outbox accept binary payloads and tombstones. Without this step, the outbox
+   * would refuse such events until the connector has started and registered. Writers would have to
+   * wait for the connector, and so would the {@link Adoption} of an existing table whose payload
+   * column has the type bytea.
    */
   void planBinary() {
     String table = target.planned().table();
@@ -221,7 +226,10 @@ final class OutboxSetup {
   }
 
   /**
-   * Adds the adoption to the plan. If possible, this method first rehearses the adoption in a transaction that it rolls back. If the database refuses the adoption, the command thus fails before any step of the plan has run. The rehearsal is skipped if the plan is only printed as a script.
+   * Adds the adoption to the plan. If possible, this method first rehearses the adoption in a
+   * transaction that it rolls back. If the database refuses the adoption, the command thus fails
+   * before any step of the plan has run. The rehearsal is skipped if the plan is only printed as a
+   * script.
    */
   void planAdoption(Adoption adoption, boolean isScript) throws SQLException {
     if (!isScript && migrations.canBeRehearsed()) {
@@ -275,9 +283,12 @@ final class OutboxSetup {
   }
 
   /**
-   * Plans to record a possible gap for an outbox that needs recovery. The step is planned only if the installed schema is older than migration V5.
- *
- * <p>Such a schema does not record that the outbox has had a slot. After the upgrade, a second run of {@code install} would therefore mistake the outbox for a new one, and create a new slot. The recorded gap prevents this, because it shows that the outbox has had a slot.
+   * Plans to record a possible gap for an outbox that needs recovery. The step is planned only if
+   * the installed schema is older than migration V5.
+   *
+   * <p>Such a schema does not record that the outbox has had a slot. After the upgrade, a second
+   * run of {@code install} would therefore mistake the outbox for a new one, and create a new slot.
+   * The recorded gap prevents this, because it shows that the outbox has had a slot.
    */
   void planGapNote() {
     if (migrations.installed() < 5) {
@@ -325,7 +336,10 @@ final class OutboxSetup {
 
   /**
    * Plans to register {@code OutboxCdcSource} as the outbox's relay, as the connector would at its
-   * first start. Registering runs DDL that regenerates the write functions. A PostgreSQL event trigger might refuse that DDL from the connector, for example if the trigger allows DDL only to a migration role. So {@code install} runs the DDL in advance, and the connector does not have to redefine any write function when it starts.
+   * first start. Registering runs DDL that regenerates the write functions. A PostgreSQL event
+   * trigger might refuse that DDL from the connector, for example if the trigger allows DDL only to
+   * a migration role. So {@code install} runs the DDL in advance, and the connector does not have
+   * to redefine any write function when it starts.
    *
    * <p>Plan this step after the slot is created, because a registered CDC relay without a slot
    * looks as if its slot was lost.

@@ -105,14 +105,18 @@ final class Proof {
   }
 
   /**
-   * Whether the connector checks that it may write to the test event's topic. If the privilege is missing, a connector with this check skips the test event. A connector without this check could be blocked by the test event, and would then deliver no other events.
+   * Whether the connector checks that it may write to the test event's topic. If the privilege is
+   * missing, a connector with this check skips the test event. A connector without this check could
+   * be blocked by the test event, and would then deliver no other events.
    */
   private static boolean checksTopic(ConnectorModel connector) {
     return connector.hasOutboxInterceptor() && !connector.isDebezium();
   }
 
   /**
-   * Returns the topic to which a connector with these settings sends the test event. The result is present only if the settings show two things: the connector accepts the test event, and no other events go to the same topic.
+   * Returns the topic to which a connector with these settings sends the test event. The result is
+   * present only if the settings show two things: the connector accepts the test event, and no
+   * other events go to the same topic.
    */
   static Optional<String> topic(Map<String, String> config) {
     String standard = ConnectorOptions.AGGREGATE_TYPE + ".events";
@@ -196,7 +200,9 @@ final class Proof {
   }
 
   /**
-   * Creates the test event's topic if it is missing and the brokers have no ACLs. Returns true if every worker is certain to be able to write to the topic, because the topic exists and the brokers have no ACLs.
+   * Creates the test event's topic if it is missing and the brokers have no ACLs. Returns true if
+   * every worker is certain to be able to write to the topic, because the topic exists and the
+   * brokers have no ACLs.
    */
   private boolean prepareTopic(String topic) throws Exception {
     if (!context.hasKafka()) {

@@ -16,9 +16,12 @@ import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 /**
  * Corrects the table {@code outbox_registry} when it does not match this database, for example
  * after the database was copied or its tables were truncated. The commands of {@code outboxctl}
- * make these corrections first, because they derive all their other changes from the contents of the registry.
+ * make these corrections first, because they derive all their other changes from the contents of
+ * the registry.
  *
- * <p>A command collects the changes that it is going to make in a {@code Plan}. The methods whose names start with {@code plan} only add steps to that plan, and do not change the database themselves.
+ * <p>A command collects the changes that it is going to make in a {@code Plan}. The methods whose
+ * names start with {@code plan} only add steps to that plan, and do not change the database
+ * themselves.
  */
 public final class Registration {
 
@@ -114,7 +117,10 @@ public final class Registration {
   }
 
   /**
-   * Plans to give the outboxes of a copied database a new slot name. In such a copy, the registry still names the slot of the original database. Other tables of the copy still hold that slot's state, such as its heartbeats. The planned step registers the new name in the copy, and deletes the state of the original's slot from those tables.
+   * Plans to give the outboxes of a copied database a new slot name. In such a copy, the registry
+   * still names the slot of the original database. Other tables of the copy still hold that slot's
+   * state, such as its heartbeats. The planned step registers the new name in the copy, and deletes
+   * the state of the original's slot from those tables.
    */
   static void planDetach(Plan plan, Outbox selected, ConnectorOptions options) throws SQLException {
     PostgresDatabase database = plan.context().database();

@@ -90,9 +90,14 @@ final class Removal {
       """;
 
   /**
-   * Lists the roles that meet a condition, or lists nothing if any of those roles cannot be dropped. A role cannot be dropped if it has objects or privileges in any database, if the current role may not administer it, or while it is an alias.
- *
- * <p>An installation can have its own roles, whose names have a suffix, such as {@code outbox_writer_shop}. The roles without a suffix, such as {@code outbox_writer}, are the <i>shared</i> roles. A shared role is an <i>alias</i> while it is a member of an installation's own role. It ceases to be an alias when the installation's role is dropped.
+   * Lists the roles that meet a condition, or lists nothing if any of those roles cannot be
+   * dropped. A role cannot be dropped if it has objects or privileges in any database, if the
+   * current role may not administer it, or while it is an alias.
+   *
+   * <p>An installation can have its own roles, whose names have a suffix, such as {@code
+   * outbox_writer_shop}. The roles without a suffix, such as {@code outbox_writer}, are the
+   * <i>shared</i> roles. A shared role is an <i>alias</i> while it is a member of an installation's
+   * own role. It ceases to be an alias when the installation's role is dropped.
    */
   private static final String UNUSED_ROLES =
       "SELECT string_agg(quote_ident(rolname), ', ') FROM pg_roles WHERE %%s HAVING NOT bool_or(%s OR %s OR NOT %s)"
@@ -202,9 +207,14 @@ final class Removal {
    * Runs an action in a transaction, and retries it with a doubled lock timeout after a lock
    * conflict.
    *
-   * <p>A relay, monitor or writer may lock the same objects as this transaction, but in a different order, which can cause a deadlock. The first attempts therefore give up before {@code deadlock_timeout}, so that PostgreSQL does not abort that program's transaction to resolve the deadlock.
- *
- * <p>The lock may also be held by an autovacuum. PostgreSQL cancels the autovacuum only when this transaction has waited for {@code deadlock_timeout}, so the last attempts wait longer than that.
+   * <p>A relay, monitor or writer may lock the same objects as this transaction, but in a different
+   * order, which can cause a deadlock. The first attempts therefore give up before {@code
+   * deadlock_timeout}, so that PostgreSQL does not abort that program's transaction to resolve the
+   * deadlock.
+   *
+   * <p>The lock may also be held by an autovacuum. PostgreSQL cancels the autovacuum only when this
+   * transaction has waited for {@code deadlock_timeout}, so the last attempts wait longer than
+   * that.
    */
   private void inTransaction(Plan.Action action, boolean commit) throws Exception {
     for (int millis = FIRST_LOCK_TIMEOUT_MS; millis <= LAST_LOCK_TIMEOUT_MS; millis *= 2) {
@@ -254,7 +264,11 @@ final class Removal {
     takeSchemaFrom(roles);
     database.executeScript(
         OUTBOX.formatted(OUTBOX_RELATIONS.formatted(inventory()), inventory(), arrayOf(roles)));
-    // Drop the installation's group roles, except for aliases (see UNUSED_ROLES). Aliases are the only roles that we create without a COMMENT, so the condition requires a comment. Once the installation's roles are gone, the shared roles are not aliases any more. The if block below drops the shared roles, provided that no other installation of the outbox remains in the database.
+    // Drop the installation's group roles, except for aliases (see UNUSED_ROLES). Aliases are the
+    // only roles that we create without a COMMENT, so the condition requires a comment. Once the
+    // installation's roles are gone, the shared roles are not aliases any more. The if block below
+    // drops the shared roles, provided that no other installation of the outbox remains in the
+    // database.
     dropRoles(groupsAmong(roles) + " AND shobj_description(oid, 'pg_authid') IS NOT NULL");
     if (Migrations.homes(database, SchemaScripts.OUTBOX).isEmpty()) {
       String comment = Sql.literal(Login.COMMENT.formatted(database.url().database()));
@@ -264,7 +278,10 @@ final class Removal {
   }
 
   /**
-   * Gives the schema a new owner if it belongs to the outbox's owner role. That role is about to be dropped, and the schema may remain. If the schema contains an inbox, and the current role has the privileges of the inbox's owner, the schema goes to the inbox's owner. In all other cases, the schema goes to the current role.
+   * Gives the schema a new owner if it belongs to the outbox's owner role. That role is about to be
+   * dropped, and the schema may remain. If the schema contains an inbox, and the current role has
+   * the privileges of the inbox's owner, the schema goes to the inbox's owner. In all other cases,
+   * the schema goes to the current role.
    */
   private void takeSchemaFrom(Roles roles) throws SQLException {
     String statement = database.text(TAKE_SCHEMA, migrations.schema(), roles.name("owner"));

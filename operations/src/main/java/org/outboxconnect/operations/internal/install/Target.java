@@ -17,7 +17,8 @@ import org.outboxconnect.operations.internal.server.Sql;
  * The outbox that {@code install} sets up. {@link #choose} also checks that the outbox does not
  * take over another service's slot or publication.
  *
- * @param current the outbox's current state. If the outbox does not exist yet, this is the state that it will have when it has just been created
+ * @param current the outbox's current state. If the outbox does not exist yet, this is the state
+ *     that it will have when it has just been created
  * @param planned the same state, but with the slot and publication names that the outbox will have
  *     after the installation
  * @param inUse whether the outbox already has a relay or a publication

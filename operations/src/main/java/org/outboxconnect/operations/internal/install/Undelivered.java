@@ -14,16 +14,21 @@ import org.outboxconnect.operations.internal.server.Sql;
  * {@code outbox_held} or in an outbox table.
  *
  * <p>A {@code RETAINED} row needs special care, because its column {@code published_at} stays null
- * until housekeeping sets it, even if the event has reached Kafka. A count of all rows without {@code published_at} would therefore include delivered events.
+ * until housekeeping sets it, even if the event has reached Kafka. A count of all rows without
+ * {@code published_at} would therefore include delivered events.
  *
- * <p>The slot has <em>seen</em> a row if the row's insert is in the WAL that the slot decodes. That is the case for a row that was written after the slot was created. The event of a seen row is either delivered or still in the slot. This class therefore ignores the seen rows, and counts their undelivered events by reading the slot. Fallback rows are the exception. The slot does not deliver them, so they are counted even if the slot has seen them.
+ * <p>The slot has <em>seen</em> a row if the row's insert is in the WAL that the slot decodes. That
+ * is the case for a row that was written after the slot was created. The event of a seen row is
+ * either delivered or still in the slot. This class therefore ignores the seen rows, and counts
+ * their undelivered events by reading the slot. Fallback rows are the exception. The slot does not
+ * deliver them, so they are counted even if the slot has seen them.
  */
 final class Undelivered {
 
   /**
-   * A query that returns the text of an SQL condition on the outbox's {@code position} column. The condition matches the rows
-   * that the slot has seen. {@link #ROWS} leaves the matching rows out of its count, unless they
-   * are fallback rows.
+   * A query that returns the text of an SQL condition on the outbox's {@code position} column. The
+   * condition matches the rows that the slot has seen. {@link #ROWS} leaves the matching rows out
+   * of its count, unless they are fallback rows.
    */
   private static final String SEEN =
       """

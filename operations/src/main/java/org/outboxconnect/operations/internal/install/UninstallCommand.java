@@ -270,7 +270,10 @@ public final class UninstallCommand extends Subcommand {
 
   /**
    * Plans to drop the slots. A slot can still contain events that were written after the connectors
-   * were stopped. Unless {@code --discard-undelivered} is given, the planned step therefore copies those events into the outbox table before it drops the slot. If the outbox table then contains undelivered events, the command fails. It has not dropped any table at that point, so the events are not lost.
+   * were stopped. Unless {@code --discard-undelivered} is given, the planned step therefore copies
+   * those events into the outbox table before it drops the slot. If the outbox table then contains
+   * undelivered events, the command fails. It has not dropped any table at that point, so the
+   * events are not lost.
    */
   private void planSlots(
       Plan plan, Context context, List<Outbox> withSlots, Undelivered undelivered) {

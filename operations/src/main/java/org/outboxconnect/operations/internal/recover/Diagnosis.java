@@ -14,7 +14,11 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Readers;
 import org.outboxconnect.operations.internal.server.StandbySlots;
 
-/** Determines what is wrong with the slots, publications, offsets and rows of one outbox. The command {@code outboxctl recover}, called the <i>recovery</i> below, plans its repairs from this diagnosis. */
+/**
+ * Determines what is wrong with the slots, publications, offsets and rows of one outbox. The
+ * command {@code outboxctl recover}, called the <i>recovery</i> below, plans its repairs from this
+ * diagnosis.
+ */
 final class Diagnosis {
 
   private static final String SHARDS =
@@ -134,7 +138,11 @@ final class Diagnosis {
   }
 
   /**
-   * Counts the unpublished rows that may have to be resent after a repair. Normally, the table {@code outbox_marks} shows which rows the slot has seen, and so which rows it has missed. After a repair of the slot or the publication, that table can be wrong. Unlike {@link #strandedRows()}, this method therefore assumes that the slot may have missed any unpublished row.
+   * Counts the unpublished rows that may have to be resent after a repair. Normally, the table
+   * {@code outbox_marks} shows which rows the slot has seen, and so which rows it has missed. After
+   * a repair of the slot or the publication, that table can be wrong. Unlike {@link
+   * #strandedRows()}, this method therefore assumes that the slot may have missed any unpublished
+   * row.
    *
    * <p>The count omits the rows that the relay reads from a table instead of the slot. These are
    * the events in {@code outbox_held} and the fallback rows. However, fallback rows are counted if
@@ -183,7 +191,11 @@ final class Diagnosis {
    * Adds a reason to {@link #gaps} if the server was promoted, restored or upgraded, or if the
    * publication was dropped.
    *
-   * <p>The recovery assumes that each gap in {@link #gaps} begins at the last heartbeat that Kafka has acknowledged. That assumption is wrong for a publication that was changed but still exists. Such a publication can keep delivering heartbeats while it omits events, so its gap can begin before the last heartbeat. This method therefore adds no reason for a publication that was only changed. {@link #hasChangedPublication} reports the change instead.
+   * <p>The recovery assumes that each gap in {@link #gaps} begins at the last heartbeat that Kafka
+   * has acknowledged. That assumption is wrong for a publication that was changed but still exists.
+   * Such a publication can keep delivering heartbeats while it omits events, so its gap can begin
+   * before the last heartbeat. This method therefore adds no reason for a publication that was only
+   * changed. {@link #hasChangedPublication} reports the change instead.
    */
   private void checkHistory() throws SQLException {
     for (String slot : database.query(SERVER_CHANGED, row -> row.getString(1), outbox.table())) {

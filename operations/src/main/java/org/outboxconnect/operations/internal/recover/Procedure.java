@@ -42,9 +42,11 @@ final class Procedure {
 
   /**
    * Records a possible gap because the publication was changed.
- *
- * <p>The column {@code publication_entry} stores the publication's last known state, and the connector detects a change by comparing the publication with that column. This statement also clears the column, so that the connector does not
-   * report the same change again after the repair.
+   *
+   * <p>The column {@code publication_entry} stores the publication's last known state, and the
+   * connector detects a change by comparing the publication with that column. This statement also
+   * clears the column, so that the connector does not report the same change again after the
+   * repair.
    */
   private static final String RECORD_CHANGE =
       """
@@ -141,8 +143,12 @@ final class Procedure {
 
   /**
    * Records a possible gap for a slot. A gap covers the period whose events may be lost.
- *
- * <p>If the slot is missing or invalidated, the events that have safety copies can be restored, and so are not lost. This method then calls {@code outbox_record_gap}, which shortens the gap by the time during which writers stored copies. That function exists from schema version V21 on. If the schema is older, or if the slot is neither missing nor invalidated, this method calls {@code outbox_note_gap}, which records the whole period.
+   *
+   * <p>If the slot is missing or invalidated, the events that have safety copies can be restored,
+   * and so are not lost. This method then calls {@code outbox_record_gap}, which shortens the gap
+   * by the time during which writers stored copies. That function exists from schema version V21
+   * on. If the schema is older, or if the slot is neither missing nor invalidated, this method
+   * calls {@code outbox_note_gap}, which records the whole period.
    */
   private void recordGap(String slot, String reason) throws SQLException {
     boolean mayHaveCopies = database.holds(IS_LOST_WITH_COPIES, slot);
@@ -197,9 +203,14 @@ final class Procedure {
   /**
    * Plans to repair the existing publications and slots, and then to create the missing ones.
    *
-   * <p>The order matters for an <i>undecodable</i> slot. Such a slot contains a change that was written while the publication did not exist, and PostgreSQL 17 and earlier fail to decode that change. The repair drops the slot if the publication is still missing. Otherwise, the repair advances the slot past the change.
- *
- * <p>Suppose that the outboxes A and B share a missing publication. If that publication were created right after the repair of A, the repair of B could not see that the publication had been missing. The plan therefore repairs all outboxes before it creates anything.
+   * <p>The order matters for an <i>undecodable</i> slot. Such a slot contains a change that was
+   * written while the publication did not exist, and PostgreSQL 17 and earlier fail to decode that
+   * change. The repair drops the slot if the publication is still missing. Otherwise, the repair
+   * advances the slot past the change.
+   *
+   * <p>Suppose that the outboxes A and B share a missing publication. If that publication were
+   * created right after the repair of A, the repair of B could not see that the publication had
+   * been missing. The plan therefore repairs all outboxes before it creates anything.
    */
   private void planRepairs(List<Diagnosis> diagnoses) throws SQLException {
     Set<String> checked = new HashSet<>();

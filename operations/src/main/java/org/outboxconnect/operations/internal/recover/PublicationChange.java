@@ -20,9 +20,11 @@ import org.outboxconnect.schema.internal.OutboxProblem;
 /**
  * Replaces a publication whose name no connector can use, such as a name with capitals.
  *
- * <p>Renaming the publication would lose events. When PostgreSQL decodes a change, it looks the publication up in the catalog as it was when the change was written. After a rename, a connector would ask for the new name. That name did not exist when the events in the slot were written, so the connector would never receive them. This class therefore first
- * copies the slot's undelivered events into the outbox table and drops the slot. It then creates a
- * publication with the new name.
+ * <p>Renaming the publication would lose events. When PostgreSQL decodes a change, it looks the
+ * publication up in the catalog as it was when the change was written. After a rename, a connector
+ * would ask for the new name. That name did not exist when the events in the slot were written, so
+ * the connector would never receive them. This class therefore first copies the slot's undelivered
+ * events into the outbox table and drops the slot. It then creates a publication with the new name.
  */
 final class PublicationChange {
 
@@ -76,7 +78,10 @@ final class PublicationChange {
 
   /**
    * Rejects the option {@code --publication} of {@code outboxctl recover} when all publication
-   * names are usable, and there is therefore nothing to replace. However, the option is accepted if an outbox already uses the publication that the option names. A run of {@code recover} can be interrupted after it has replaced the publication, and the user must then be able to repeat the same command.
+   * names are usable, and there is therefore nothing to replace. However, the option is accepted if
+   * an outbox already uses the publication that the option names. A run of {@code recover} can be
+   * interrupted after it has replaced the publication, and the user must then be able to repeat the
+   * same command.
    */
   private void requireUnchanged(List<Diagnosis> diagnoses) {
     if (newName != null

@@ -112,7 +112,8 @@ public final class RecoverCommand extends Subcommand {
    *
    * @param possibleGap the reason why {@code TRANSIENT} events may have been lost; null if no
    *     possible gap is recorded
-   * @param deliveredUntil a time before which all events were delivered; null if no such time is known
+   * @param deliveredUntil a time before which all events were delivered; null if no such time is
+   *     known
    */
   record Result(
       String outbox,
@@ -165,7 +166,9 @@ public final class RecoverCommand extends Subcommand {
                 .toList());
     Plan plan = new Procedure(control, replacement).plan(diagnoses, deleteResent);
     if (!plan.isEmpty()) {
-      // PostgreSQL can be configured to hold a logical slot back until certain standbys have received the WAL. A step of the plan that reads the slot would then have to wait too. So warn about any standby that holds a slot back before the plan runs.
+      // PostgreSQL can be configured to hold a logical slot back until certain standbys have
+      // received the WAL. A step of the plan that reads the slot would then have to wait too. So
+      // warn about any standby that holds a slot back before the plan runs.
       diagnoses.forEach(each -> each.standbys.forEach(context.output()::warning));
     }
     boolean applied = change.apply(plan);

@@ -272,7 +272,11 @@ public final class ConnectorOptions {
 
   /** Applies {@code --set} and {@code --explicit-topics}. */
   public void applySettings(Map<String, String> config) {
-    // An empty value in --set removes the setting, with one exception. The setting explicit.topics lists the topics that writers may name for an event, and the connector records that list in the database. Only an empty value makes the connector clear the recorded list. Removing the setting does not. So if the configuration already has explicit.topics, the key stays and gets the empty value.
+    // An empty value in --set removes the setting, with one exception. The setting explicit.topics
+    // lists the topics that writers may name for an event, and the connector records that list in
+    // the database. Only an empty value makes the connector clear the recorded list. Removing the
+    // setting does not. So if the configuration already has explicit.topics, the key stays and gets
+    // the empty value.
     settings.forEach(
         (key, value) ->
             config.compute(

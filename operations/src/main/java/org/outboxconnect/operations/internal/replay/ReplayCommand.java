@@ -103,9 +103,12 @@ public final class ReplayCommand extends Subcommand {
   }
 
   /**
-   * Runs the replay on PostgreSQL, where the relay can be a CDC connector. That connector's settings decide the topic names, and whether binary payloads can be published.
- *
- * <p>Before the command acts, it shows a plan that lists the topics. This method takes the names of those topics from the connector's settings. It also refuses the replay if some selected events are binary and the relay cannot publish them.
+   * Runs the replay on PostgreSQL, where the relay can be a CDC connector. That connector's
+   * settings decide the topic names, and whether binary payloads can be published.
+   *
+   * <p>Before the command acts, it shows a plan that lists the topics. This method takes the names
+   * of those topics from the connector's settings. It also refuses the replay if some selected
+   * events are binary and the relay cannot publish them.
    */
   @Override
   protected ExitCode runOnPostgres(Context context) throws Exception {
@@ -120,7 +123,9 @@ public final class ReplayCommand extends Subcommand {
   }
 
   /**
-   * A check that refuses the command if the relay cannot send some of the selected events. The parameter {@code events} is the selection. It is null when an interrupted replay is resumed, and the check then applies to the events of that replay.
+   * A check that refuses the command if the relay cannot send some of the selected events. The
+   * parameter {@code events} is the selection. It is null when an interrupted replay is resumed,
+   * and the check then applies to the events of that replay.
    */
   private interface Precondition {
     void require(OutboxAdmin.@Nullable Selection events) throws SQLException;

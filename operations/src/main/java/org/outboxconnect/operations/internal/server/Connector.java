@@ -41,7 +41,11 @@ public record Connector(String name, ConnectorModel model, JsonNode status) {
   }
 
   /**
-   * Selects the connectors that relay an outbox. This method prefers the connectors whose settings literally contain the host, port and database of {@code url}. If there is no such connector, it returns all <i>possible</i> connectors. A possible connector is one whose settings do not rule out that it relays this outbox. For example, its settings may use config provider references, or another name for the same host.
+   * Selects the connectors that relay an outbox. This method prefers the connectors whose settings
+   * literally contain the host, port and database of {@code url}. If there is no such connector, it
+   * returns all <i>possible</i> connectors. A possible connector is one whose settings do not rule
+   * out that it relays this outbox. For example, its settings may use config provider references,
+   * or another name for the same host.
    *
    * @throws CommandException if no connector matches the URL literally, and several of the possible
    *     connectors have the same slot name
@@ -103,8 +107,9 @@ public record Connector(String name, ConnectorModel model, JsonNode status) {
 
   /**
    * Returns RUNNING if the connector and all its tasks run. Returns FAILED if the connector or any
-   * task has failed. In all other cases, this method goes through the states of the connector and then of its tasks, and returns the first state that is not RUNNING.
-   * A running connector without tasks counts as UNASSIGNED.
+   * task has failed. In all other cases, this method goes through the states of the connector and
+   * then of its tasks, and returns the first state that is not RUNNING. A running connector without
+   * tasks counts as UNASSIGNED.
    */
   public String state() {
     List<String> states =

@@ -64,7 +64,9 @@ public record Control(Context context, Duration timeout) {
   }
 
   /**
-   * Throws a {@link CommandException} unless the connector is stopped. The check is needed even after {@link #stop}, because another program, such as the Strimzi operator, can restart the connector.
+   * Throws a {@link CommandException} unless the connector is stopped. The check is needed even
+   * after {@link #stop}, because another program, such as the Strimzi operator, can restart the
+   * connector.
    */
   public void requireStopped(String name) {
     if (!isStopped(name)) {

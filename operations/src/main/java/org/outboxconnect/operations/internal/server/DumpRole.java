@@ -107,7 +107,9 @@ public record DumpRole(String name, boolean ownsDatabase, List<Relation> unreada
   }
 
   /**
-   * Returns a grant that lists our tables and sequences by name. This form is for a schema that also contains the user's tables. {@code ON ALL TABLES} would include the user's tables, and an administrator who is not a superuser may be unable to grant access to them.
+   * Returns a grant that lists our tables and sequences by name. This form is for a schema that
+   * also contains the user's tables. {@code ON ALL TABLES} would include the user's tables, and an
+   * administrator who is not a superuser may be unable to grant access to them.
    */
   private String grantOnOursIn(String schema) {
     String names =

@@ -20,7 +20,9 @@ import org.outboxconnect.schema.internal.RelayInstance;
  * @param table the table's name with its schema, quoted for SQL
  * @param plainName the table's name in the form {@code schema.table} without quotes, which is the
  *     form that Debezium's table filters match
- * @param relay the kind of relay that has registered, normally {@code cdc} or {@code polling}. The value is {@code switching} if relays of both kinds have registered, and {@code unknown} if none has
+ * @param relay the kind of relay that has registered, normally {@code cdc} or {@code polling}. The
+ *     value is {@code switching} if relays of both kinds have registered, and {@code unknown} if
+ *     none has
  * @param slot the slot's name without the shard suffix. The suffix is, for example, {@code _2_0}
  *     for shard 0 of 2. The name in {@code publication} also omits that suffix.
  * @param publishedShards how many of the shards' publications contain the table
@@ -121,7 +123,8 @@ public record Outbox(
   }
 
   /**
-   * Refuses a publication name that fails {@link #isUsablePublication}. An existing outbox can have such a publication, because earlier releases of Outbox Connect accepted these names.
+   * Refuses a publication name that fails {@link #isUsablePublication}. An existing outbox can have
+   * such a publication, because earlier releases of Outbox Connect accepted these names.
    */
   public Outbox requireUsablePublication() {
     if (!isUsablePublication(publication)) {
@@ -170,7 +173,9 @@ public record Outbox(
 
   /**
    * Whether the outbox uses or has used a slot. That is the case if writers have relied on a slot,
-   * or if one of the outbox's publications contains its table. The components {@code slot} and {@code publication} do not answer the question, because they hold default names even if the outbox never uses a slot.
+   * or if one of the outbox's publications contains its table. The components {@code slot} and
+   * {@code publication} do not answer the question, because they hold default names even if the
+   * outbox never uses a slot.
    */
   public boolean usesSlot() {
     return hadSlot || publishedShards > 0;
@@ -242,7 +247,8 @@ public record Outbox(
   }
 
   /**
-   * Whether the outbox has had a slot, and that slot or its publication has stopped working. The result is also true if an operator has retired the slot, which means given it up on purpose.
+   * Whether the outbox has had a slot, and that slot or its publication has stopped working. The
+   * result is also true if an operator has retired the slot, which means given it up on purpose.
    */
   public boolean needsRecovery(PostgresDatabase database) throws SQLException {
     return hadSlot

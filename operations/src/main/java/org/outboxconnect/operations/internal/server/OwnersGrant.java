@@ -6,7 +6,10 @@ import java.util.List;
 
 /**
  * The {@code SELECT} privilege on the tables of Outbox Connect that {@code outboxctl install}
- * grants to the database's owner. The owner needs the privilege to run {@code pg_dump}. The privilege exposes the payloads of all outboxes. If a role other than the database's owner can write events, those payloads may belong to another service. {@code outboxctl install} therefore revokes the privilege when it finds such a role.
+ * grants to the database's owner. The owner needs the privilege to run {@code pg_dump}. The
+ * privilege exposes the payloads of all outboxes. If a role other than the database's owner can
+ * write events, those payloads may belong to another service. {@code outboxctl install} therefore
+ * revokes the privilege when it finds such a role.
  */
 public final class OwnersGrant {
 

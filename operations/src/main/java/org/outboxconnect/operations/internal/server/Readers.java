@@ -11,11 +11,14 @@ import org.outboxconnect.internal.url.DatabaseUrl;
 import org.outboxconnect.operations.internal.cli.Context;
 
 /**
- * The connectors that might be the relay of an outbox. Services that share a Connect cluster often use the same
- * slot and table names, so a connector with matching names can belong to another database. A
- * command may therefore change only the connectors that are confirmed to read this database.
+ * The connectors that might be the relay of an outbox. Services that share a Connect cluster often
+ * use the same slot and table names, so a connector with matching names can belong to another
+ * database. A command may therefore change only the connectors that are confirmed to read this
+ * database.
  *
- * @param confirmed the connectors that are known to read this database. Either a connector's settings contain exactly this database's host, port and name, or the user has named the connector with {@code --connector}
+ * @param confirmed the connectors that are known to read this database. Either a connector's
+ *     settings contain exactly this database's host, port and name, or the user has named the
+ *     connector with {@code --connector}
  * @param unconfirmed the connectors whose settings could refer to this outbox, but also to an
  *     outbox in another database
  */
@@ -33,7 +36,8 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
   /**
    * Selects those of the given connectors that might relay an outbox.
    *
-   * @param hasWorkerAddress tests whether a connector uses the address under which the Connect workers reach this database. That address can differ from the one in {@code --url}
+   * @param hasWorkerAddress tests whether a connector uses the address under which the Connect
+   *     workers reach this database. That address can differ from the one in {@code --url}
    */
   public static Readers of(
       Context context, Outbox outbox, List<Connector> all, Predicate<Connector> hasWorkerAddress) {
@@ -67,12 +71,13 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
   }
 
   /**
-   * Whether the outbox is the default table in the schema {@code outbox_connect}, and no other schema of the database has an installation of Outbox Connect.
- *
- * <p>Suppose that a polling connector is configured with the unqualified
-   * table name {@code outbox}. If the connector finds no outbox on its search path, it looks in
-   * {@code outbox_connect}. So if there is no other installation, the connector must be reading
-   * this outbox.
+   * Whether the outbox is the default table in the schema {@code outbox_connect}, and no other
+   * schema of the database has an installation of Outbox Connect.
+   *
+   * <p>Suppose that a polling connector is configured with the unqualified table name {@code
+   * outbox}. If the connector finds no outbox on its search path, it looks in {@code
+   * outbox_connect}. So if there is no other installation, the connector must be reading this
+   * outbox.
    *
    * <p>The query counts the tables named {@code outbox_marks}, because each installation has one
    * such table.
@@ -102,9 +107,13 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
   }
 
   /**
-   * Whether it is plausible that the unconfirmed connectors are this outbox's relay. That is the case if no two of those connectors have the same slot, and the state of each connector matches the activity in the database.
- *
- * <p>A running connector matches if the database shows that a relay is reading this outbox. A paused connector always matches. A connector in any other state matches if the database shows no such relay.
+   * Whether it is plausible that the unconfirmed connectors are this outbox's relay. That is the
+   * case if no two of those connectors have the same slot, and the state of each connector matches
+   * the activity in the database.
+   *
+   * <p>A running connector matches if the database shows that a relay is reading this outbox. A
+   * paused connector always matches. A connector in any other state matches if the database shows
+   * no such relay.
    */
   public boolean agreesWith(PostgresDatabase database, Outbox outbox) throws SQLException {
     Set<String> slots = new HashSet<>();

@@ -74,9 +74,10 @@ public final class Registry {
   /**
    * Returns the registered outboxes.
    *
-   * <p>{@link Outbox#hadSlot} says whether writers have relied on a slot to deliver their events. The query infers that from several signs. One sign is that the housekeeping table {@code outbox_marks} has a row for the outbox. If the
-   * current role cannot read that table, the query ignores this sign. {@code hadSlot} can then be
-   * false although the outbox has had a slot.
+   * <p>{@link Outbox#hadSlot} says whether writers have relied on a slot to deliver their events.
+   * The query infers that from several signs. One sign is that the housekeeping table {@code
+   * outbox_marks} has a row for the outbox. If the current role cannot read that table, the query
+   * ignores this sign. {@code hadSlot} can then be false although the outbox has had a slot.
    */
   public static List<Outbox> all(PostgresDatabase database) throws SQLException {
     boolean seesMarks = database.holds("SELECT has_table_privilege('outbox_marks', 'SELECT')");

@@ -13,8 +13,11 @@ import org.outboxconnect.operations.internal.cli.CommandException;
  * roles end in a suffix. The roles without a suffix, such as {@code outbox_writer}, are called the
  * <i>shared roles</i>.
  *
- * <p>Suppose that an installation is created while no other installation uses the shared roles. Each shared role then becomes a member of the new installation's role for the same purpose. For example, {@code outbox_writer} becomes a member of {@code
- * outbox_writer_shop}. The shared role is then called an <i>alias</i>, because its members have access to that installation. Only {@code outbox_monitor} can be an alias for several installations.
+ * <p>Suppose that an installation is created while no other installation uses the shared roles.
+ * Each shared role then becomes a member of the new installation's role for the same purpose. For
+ * example, {@code outbox_writer} becomes a member of {@code outbox_writer_shop}. The shared role is
+ * then called an <i>alias</i>, because its members have access to that installation. Only {@code
+ * outbox_monitor} can be an alias for several installations.
  *
  * @param suffix the end of each role's name, such as {@code _shop}; empty for the shared roles
  */
@@ -44,9 +47,12 @@ public record Roles(String suffix) {
       """;
 
   /**
-   * The format string of a DO block that creates shared roles. The first {@code %s} stands for the statements that create and grant the roles. The second {@code %s} stands for the statements to run instead if one of the roles already exists.
- *
- * <p>A role can exist unexpectedly, because {@code outboxctl install} plans its changes first and executes them later. In between, another installation can create the shared roles.
+   * The format string of a DO block that creates shared roles. The first {@code %s} stands for the
+   * statements that create and grant the roles. The second {@code %s} stands for the statements to
+   * run instead if one of the roles already exists.
+   *
+   * <p>A role can exist unexpectedly, because {@code outboxctl install} plans its changes first and
+   * executes them later. In between, another installation can create the shared roles.
    */
   private static final String UNLESS_TAKEN =
       """
@@ -65,7 +71,9 @@ public record Roles(String suffix) {
 
   /**
    * An SQL condition on a row of {@code pg_roles}, which is true if the current user may grant the
-   * row's role. From PostgreSQL 16 on, that needs the ADMIN OPTION on the role. On older servers, CREATEROLE is enough. The condition does not check for CREATEROLE, and is always true before PostgreSQL 16.
+   * row's role. From PostgreSQL 16 on, that needs the ADMIN OPTION on the role. On older servers,
+   * CREATEROLE is enough. The condition does not check for CREATEROLE, and is always true before
+   * PostgreSQL 16.
    */
   public static final String MAY_GRANT =
       "(pg_has_role(oid, 'MEMBER WITH ADMIN OPTION') OR current_setting('server_version_num')::integer < 160000)";

@@ -19,9 +19,14 @@ import org.outboxconnect.storeadmin.Finding;
  * until certain standbys have received the WAL, and can make commits wait for synchronous standbys.
  * The queries need no privilege, but return more information to a member of {@code pg_monitor}.
  *
- * <p>This class also checks the standbys' copies of a <i>failover slot</i>. A failover slot is a logical slot that standbys copy, so that it survives a failover. A standby may lack the copy, or may have a <i>stale</i> slot instead. A stale slot is one that does not advance, such as the slot that a former primary has kept.
+ * <p>This class also checks the standbys' copies of a <i>failover slot</i>. A failover slot is a
+ * logical slot that standbys copy, so that it survives a failover. A standby may lack the copy, or
+ * may have a <i>stale</i> slot instead. A stale slot is one that does not advance, such as the slot
+ * that a former primary has kept.
  *
- * <p>The primary cannot see a standby's slots directly. It sees only their oldest {@code catalog_xmin}, which the standby reports through its physical slot. {@link StandbyCopy} uses that value to judge whether the standby has a healthy copy.
+ * <p>The primary cannot see a standby's slots directly. It sees only their oldest {@code
+ * catalog_xmin}, which the standby reports through its physical slot. {@link StandbyCopy} uses that
+ * value to judge whether the standby has a healthy copy.
  */
 public final class StandbySlots {
 
@@ -29,9 +34,12 @@ public final class StandbySlots {
 
   /**
    * Reads the state of each physical slot that the outbox's slots wait for. The setting {@code
-   * synchronized_standby_slots} lists those physical slots. Columns that PostgreSQL 17 has added are read through JSON, so that the query also runs on older servers.
- *
- * <p>The extension pg_failover_slots has a similar list of physical slots, but can be configured to wait for only some of the listed slots. The query includes the extension's list only if the extension waits for all of them.
+   * synchronized_standby_slots} lists those physical slots. Columns that PostgreSQL 17 has added
+   * are read through JSON, so that the query also runs on older servers.
+   *
+   * <p>The extension pg_failover_slots has a similar list of physical slots, but can be configured
+   * to wait for only some of the listed slots. The query includes the extension's list only if the
+   * extension waits for all of them.
    */
   private static final String ENTRIES =
       """
@@ -164,9 +172,14 @@ public final class StandbySlots {
   }
 
   /**
-   * Whether a standby's copy is healthy, although the last reading of {@link #watch} has classified it as stale.
- *
- * <p>A reading classifies a copy as stale when the copy is behind the primary's slot. Under load, however, a healthy copy may be behind at every reading, so this method does not require the copy to catch up. Either of two signs is enough: the copy was level with the primary's slot at the first reading, or the copy has advanced since the first reading. A slot that is really stale never advances.
+   * Whether a standby's copy is healthy, although the last reading of {@link #watch} has classified
+   * it as stale.
+   *
+   * <p>A reading classifies a copy as stale when the copy is behind the primary's slot. Under load,
+   * however, a healthy copy may be behind at every reading, so this method does not require the
+   * copy to catch up. Either of two signs is enough: the copy was level with the primary's slot at
+   * the first reading, or the copy has advanced since the first reading. A slot that is really
+   * stale never advances.
    */
   private static boolean hasFollowed(Watched entry) {
     return entry.last.copy == StandbyCopy.STALE
@@ -214,7 +227,10 @@ public final class StandbySlots {
             row.getObject("catalog_age", Long.class),
             row.getLong("own_age"),
             row.getLong("oldest_age"));
-    // The state of the standby's copy is unknown if no standby streams through the physical slot. The state is also unknown if the copy seems to keep up, but nothing is reading the outbox's slot. The outbox's slot then does not advance, so even a stale slot on the standby can stay level with it.
+    // The state of the standby's copy is unknown if no standby streams through the physical slot.
+    // The state is also unknown if the copy seems to keep up, but nothing is reading the outbox's
+    // slot. The outbox's slot then does not advance, so even a stale slot on the standby can stay
+    // level with it.
     boolean isHidden = fault != null || (copy == StandbyCopy.FOLLOWS && !row.getBoolean("is_read"));
     return new Entry(
         setting,

@@ -22,7 +22,9 @@ import org.outboxconnect.postgresql.internal.replication.PgOutput;
  * the same rules as the connector, which are in {@link OutboxChanges}.
  *
  * <p>If it is unclear whether a message is an event, the message is stored. The connector makes the
- * decision later, when it reads the spilled message. For example, suppose that someone copies an outbox's rows into a backup table with the same columns. The spill stores those inserts, because the backup table could be registered as an outbox before the connector reads them.
+ * decision later, when it reads the spilled message. For example, suppose that someone copies an
+ * outbox's rows into a backup table with the same columns. The spill stores those inserts, because
+ * the backup table could be registered as an outbox before the connector reads them.
  */
 final class Changes {
 
@@ -43,7 +45,10 @@ final class Changes {
    * registered outbox.
    *
    * <p>The WAL records both the OID and the name of a table, and the query looks up both in the
-   * registry. The OID alone is not enough, because the connector recognizes an outbox by name. Suppose that an outbox table was replaced by another table of the same name after an insert. The OID in the WAL is then not in the registry, but the connector still treats the insert as an event.
+   * registry. The OID alone is not enough, because the connector recognizes an outbox by name.
+   * Suppose that an outbox table was replaced by another table of the same name after an insert.
+   * The OID in the WAL is then not in the registry, but the connector still treats the insert as an
+   * event.
    */
   private static final String OF_TABLE =
       """
@@ -54,9 +59,11 @@ final class Changes {
       """;
 
   /**
-   * Returns the OID of the outbox that the prefix of a logical decoding message names. The result is 0 if that outbox is not registered.
- *
- * <p>Every slot receives all logical decoding messages of the database, and the slot's connector drops those that are not meant for it. For the prefix of such a message, the result is -1.
+   * Returns the OID of the outbox that the prefix of a logical decoding message names. The result
+   * is 0 if that outbox is not registered.
+   *
+   * <p>Every slot receives all logical decoding messages of the database, and the slot's connector
+   * drops those that are not meant for it. For the prefix of such a message, the result is -1.
    */
   private static final String OF_PREFIX =
       """

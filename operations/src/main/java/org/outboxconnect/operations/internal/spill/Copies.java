@@ -46,16 +46,23 @@ final class Copies {
   }
 
   /**
-   * Makes the writers store a safety copy of each new event, beginning one second after this call. A writer caches for one second whether it has to store copies, so it can take that long to notice the change.
- * @return the LSN up to which earlier runs of {@code outboxctl spill} have already copied the slot's events
+   * Makes the writers store a safety copy of each new event, beginning one second after this call.
+   * A writer caches for one second whether it has to store copies, so it can take that long to
+   * notice the change.
+   *
+   * @return the LSN up to which earlier runs of {@code outboxctl spill} have already copied the
+   *     slot's events
    */
   long start() throws SQLException {
     return note(null, null, true);
   }
 
   /**
-   * Records that every event written before the given time has been moved out of the slot or has a safety copy. Those events survive a later loss of the slot. After such a loss, the warning about a possible gap can therefore name a shorter period.
- * @param time null to keep the time that is already recorded
+   * Records that every event written before the given time has been moved out of the slot or has a
+   * safety copy. Those events survive a later loss of the slot. After such a loss, the warning
+   * about a possible gap can therefore name a shorter period.
+   *
+   * @param time null to keep the time that is already recorded
    */
   void noteSecured(@Nullable OffsetDateTime time) throws SQLException {
     note(null, time, false);

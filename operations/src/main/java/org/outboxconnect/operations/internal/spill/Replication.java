@@ -20,7 +20,10 @@ final class Replication {
   private static final Duration MAX_WAIT = Duration.ofMinutes(5);
 
   /**
-   * A transaction that changes no data, and whose only purpose is that its commit waits for the synchronous standbys. A commit waits only if the transaction has written WAL, so this transaction emits a logical decoding message. The transaction undoes the message by rolling back to a savepoint, so that no reader of a slot sees the message.
+   * A transaction that changes no data, and whose only purpose is that its commit waits for the
+   * synchronous standbys. A commit waits only if the transaction has written WAL, so this
+   * transaction emits a logical decoding message. The transaction undoes the message by rolling
+   * back to a savepoint, so that no reader of a slot sees the message.
    */
   private static final String EMPTY_COMMIT =
       """
@@ -31,7 +34,9 @@ final class Replication {
 
   /**
    * Thrown if a standby does not receive the WAL. Such a standby lacks the rows in which the spill
-   * has stored the events. The slot must therefore not advance past those events. If the slot advanced and that standby were then promoted, the new primary would have the events neither in its slot nor in a table.
+   * has stored the events. The slot must therefore not advance past those events. If the slot
+   * advanced and that standby were then promoted, the new primary would have the events neither in
+   * its slot nor in a table.
    */
   static final class StandbyDown extends RuntimeException {
     private static final long serialVersionUID = 1;

@@ -16,15 +16,23 @@ import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.postgresql.internal.replication.Standbys;
 
 /**
- * Protects the events of one stalled slot from being lost, either by moving them into a table or by storing safety copies of them. This class is part of {@code outboxctl spill}.
+ * Protects the events of one stalled slot from being lost, either by moving them into a table or by
+ * storing safety copies of them. This class is part of {@code outboxctl spill}.
  *
  * <p>The slot's <em>headroom</em> is the amount of WAL that may still be written before the slot
  * exceeds {@code max_slot_wal_keep_size}. Storing events uses up headroom, because it writes new
  * WAL, which the slot retains too. Advancing the slot releases WAL, and so regains headroom.
  *
- * <p>To stay within the headroom, this class moves the events in <em>passes</em>. A pass reads the slot once, stores the events that it finds, and advances the slot past them. A pass may write only a limited amount of WAL, which is called its <em>budget</em>. When a pass ends, the slot still retains the WAL that the pass itself has written. The next pass advances the slot past that WAL.
+ * <p>To stay within the headroom, this class moves the events in <em>passes</em>. A pass reads the
+ * slot once, stores the events that it finds, and advances the slot past them. A pass may write
+ * only a limited amount of WAL, which is called its <em>budget</em>. When a pass ends, the slot
+ * still retains the WAL that the pass itself has written. The next pass advances the slot past that
+ * WAL.
  *
- * <p>The events cannot be moved if the headroom is too small. Nor can they be moved while a standby is down, because the slot may be advanced only when the standbys have the stored events. In both cases, this class records a request in the database, which tells the writers to store a safety copy of each new event.
+ * <p>The events cannot be moved if the headroom is too small. Nor can they be moved while a standby
+ * is down, because the slot may be advanced only when the standbys have the stored events. In both
+ * cases, this class records a request in the database, which tells the writers to store a safety
+ * copy of each new event.
  */
 final class Rescue implements AutoCloseable {
 

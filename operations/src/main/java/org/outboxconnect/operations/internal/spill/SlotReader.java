@@ -83,7 +83,9 @@ final class SlotReader implements AutoCloseable {
   }
 
   /**
-   * Returns the LSN to which the slot may be advanced. This LSN covers all transactions that {@link #next} has returned, except the one from its latest call. The caller must store the covered transactions before it advances the slot.
+   * Returns the LSN to which the slot may be advanced. This LSN covers all transactions that {@link
+   * #next} has returned, except the one from its latest call. The caller must store the covered
+   * transactions before it advances the slot.
    */
   long reached() {
     return reached;

@@ -136,9 +136,13 @@ final class StalledSlot {
    * <p>The slot advances in steps, one for each confirmation by its reader. Between two steps, the
    * lag grows even if the reader is catching up. The method therefore compares only lags that it
    * has measured just after a step.
- *
- * <p>The slot does not advance while its connector sends the events that an earlier spill has stored in a table. If the command was run without {@code --above}, the method therefore also watches those stored events, and returns true if the connector makes progress with them.
- * @param threshold the lag, in bytes, up to which the slot needs no spill; negative if the command was run without {@code --above}
+   *
+   * <p>The slot does not advance while its connector sends the events that an earlier spill has
+   * stored in a table. If the command was run without {@code --above}, the method therefore also
+   * watches those stored events, and returns true if the connector makes progress with them.
+   *
+   * @param threshold the lag, in bytes, up to which the slot needs no spill; negative if the
+   *     command was run without {@code --above}
    */
   boolean isCatchingUp(Duration patience, long threshold, Consumer<String> messages)
       throws SQLException, InterruptedException {
@@ -201,7 +205,9 @@ final class StalledSlot {
   long headroom() throws SQLException {
     long safe = database.number("SELECT safe_wal_size" + OWN, name);
     // safe_wal_size can exceed the exact distance to the limit, because the server rounds the limit
-    // up to the end of a WAL segment. Prefer the exact distance. That distance can be zero or negative while the server still allows more WAL, so never return less than half of safe_wal_size.
+    // up to the end of a WAL segment. Prefer the exact distance. That distance can be zero or
+    // negative while the server still allows more WAL, so never return less than half of
+    // safe_wal_size.
     return safe <= 0 ? Long.MAX_VALUE / 2 : Math.max(limit(database) - retained(), safe / 2);
   }
 
@@ -360,7 +366,8 @@ final class StalledSlot {
       database.execute(ADVANCE, name);
     } catch (SQLException e) {
       if (!isTakenByConnector(e)) {
-        // The failure is harmless only if the connector has taken the slot back. PostgreSQL then reads the same WAL again for the connector, and that read moves restart_lsn too.
+        // The failure is harmless only if the connector has taken the slot back. PostgreSQL then
+        // reads the same WAL again for the connector, and that read moves restart_lsn too.
         throw e;
       }
     }

@@ -20,14 +20,17 @@ import org.outboxconnect.postgresql.internal.replication.PgOutput;
  * disk until the commit, even if the transaction contains no event. With version 2, the server
  * <i>streams</i> such a transaction: it sends the changes in blocks, before it knows whether the
  * transaction will commit. Each streamed change names its subtransaction. This class reads version
- * 2, and buffers the streamed changes until their transaction commits or rolls back. It converts the changes to the format of version 1, because the connectors, which later read the spilled changes, expect that format.
+ * 2, and buffers the streamed changes until their transaction commits or rolls back. It converts
+ * the changes to the format of version 1, because the connectors, which later read the spilled
+ * changes, expect that format.
  */
 final class Transactions implements AutoCloseable {
 
   /**
-   * The query that returns those of the given transaction IDs whose transactions were rolled back. The given IDs have 32 bits, but {@code
-   * pg_xact_status} takes 64-bit IDs. The query therefore converts each ID to the 64-bit value that
-   * has the same low 32 bits and is nearest to the server's newest transaction ID.
+   * The query that returns those of the given transaction IDs whose transactions were rolled back.
+   * The given IDs have 32 bits, but {@code pg_xact_status} takes 64-bit IDs. The query therefore
+   * converts each ID to the 64-bit value that has the same low 32 bits and is nearest to the
+   * server's newest transaction ID.
    */
   private static final String ROLLED_BACK =
       """
@@ -36,7 +39,10 @@ final class Transactions implements AutoCloseable {
       """;
 
   /**
-   * Identifies a transaction by its ID, its commit time in microseconds and its end LSN. After a spill was interrupted, the slot can send a transaction that is already stored. The next spill recognizes that transaction by comparing all three values, because an equal end LSN alone would not prove that it is the same transaction.
+   * Identifies a transaction by its ID, its commit time in microseconds and its end LSN. After a
+   * spill was interrupted, the slot can send a transaction that is already stored. The next spill
+   * recognizes that transaction by comparing all three values, because an equal end LSN alone would
+   * not prove that it is the same transaction.
    */
   record Identity(long id, long micros, long endLsn) {}
 
@@ -68,8 +74,10 @@ final class Transactions implements AutoCloseable {
   }
 
   /**
-   * Thrown if a streamed transaction contains a logical decoding message. Unlike a streamed row, such a message names only its top-level transaction, and not its subtransaction. So this class cannot tell whether a rollback to a savepoint has undone the message.
-   * The caller must read the slot again without streaming.
+   * Thrown if a streamed transaction contains a logical decoding message. Unlike a streamed row,
+   * such a message names only its top-level transaction, and not its subtransaction. So this class
+   * cannot tell whether a rollback to a savepoint has undone the message. The caller must read the
+   * slot again without streaming.
    */
   static final class UnknownOutcome extends Exception {
     private static final long serialVersionUID = 1;
@@ -104,7 +112,10 @@ final class Transactions implements AutoCloseable {
     this.changes = new Changes(store, slot, publication);
   }
 
-  /** Whether the server is in the middle of sending a transaction that is not streamed. The server sends such a transaction only after it has committed. */
+  /**
+   * Whether the server is in the middle of sending a transaction that is not streamed. The server
+   * sends such a transaction only after it has committed.
+   */
   boolean isInCommitted() {
     return begun != null;
   }

@@ -20,7 +20,9 @@ import org.outboxconnect.postgresql.internal.replication.PgOutput;
 final class Transfer {
 
   /**
-   * The size of a chunk. A chunk ends when storing its events would write this many bytes of WAL. A chunk with few events ends instead when the pass has read sixteen times this many bytes of the slot's WAL since the chunk began.
+   * The size of a chunk. A chunk ends when storing its events would write this many bytes of WAL. A
+   * chunk with few events ends instead when the pass has read sixteen times this many bytes of the
+   * slot's WAL since the chunk began.
    */
   static final long CHUNK_BYTES = 16 << 20;
 
@@ -66,8 +68,10 @@ final class Transfer {
    * Moves the events that were committed before the LSN {@code end}, or as many of them as the
    * budget allows.
    *
-   * @param budget a limit, in bytes, on the new WAL that PostgreSQL writes when this method stores the events
- * @return 0 if all events were moved. If the budget was too small, the result is the budget that the next chunk or transaction would need
+   * @param budget a limit, in bytes, on the new WAL that PostgreSQL writes when this method stores
+   *     the events
+   * @return 0 if all events were moved. If the budget was too small, the result is the budget that
+   *     the next chunk or transaction would need
    */
   long run(long end, long budget, Progress progress)
       throws SQLException, IOException, InterruptedException, Transactions.UnknownOutcome {
@@ -80,7 +84,12 @@ final class Transfer {
         try (Transactions.Committed next = reader.next(until, replication::await)) {
           long size = next == null ? 0 : next.walBytes();
           boolean isFull = chunk.walBytes() >= CHUNK_BYTES || chunk.walBytes() + size > left;
-          // Do not commit the chunk before the reader has reached the end LSN of spilledBefore. Suppose that an earlier pass stored transactions A and B, and was interrupted before it advanced the slot. B is then spilledBefore, and the slot sends both transactions again. This pass adds A to the chunk, because A cannot be recognized as a duplicate. When B arrives, add() recognizes it and empties the chunk. Committing the chunk before that would store A twice.
+          // Do not commit the chunk before the reader has reached the end LSN of spilledBefore.
+          // Suppose that an earlier pass stored transactions A and B, and was interrupted before it
+          // advanced the slot. B is then spilledBefore, and the slot sends both transactions again.
+          // This pass adds A to the chunk, because A cannot be recognized as a duplicate. When B
+          // arrives, add() recognizes it and empties the chunk. Committing the chunk before that
+          // would store A twice.
           if ((next == null || isFull) && reader.reached() >= spilledBefore.endLsn()) {
             if (chunk.walBytes() > left) {
               needed = chunk.walBytes();

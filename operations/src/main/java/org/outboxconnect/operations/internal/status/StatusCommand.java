@@ -161,7 +161,12 @@ public final class StatusCommand extends Subcommand {
           "No outbox can be read", "grant %s to this role".formatted(context.role("monitor")));
     }
     report.addAdvice(monitor, limit != null);
-    // The report has two kinds of entry: findings affect the exit code, and advice does not. The problems of a one-table outbox are found only by the monitor's checks, whose results addAdvice has just added as advice. Turn them into findings, so that they affect the exit code. The exception is a database that also has an inbox. For such a database, earlier releases overlook the one-table outbox and exit with 0, and the exit code has to stay compatible with those releases.
+    // The report has two kinds of entry: findings affect the exit code, and advice does not. The
+    // problems of a one-table outbox are found only by the monitor's checks, whose results
+    // addAdvice has just added as advice. Turn them into findings, so that they affect the exit
+    // code. The exception is a database that also has an inbox. For such a database, earlier
+    // releases overlook the one-table outbox and exit with 0, and the exit code has to stay
+    // compatible with those releases.
     if (!oneTable.isEmpty() && !store.inbox().isInstalled()) {
       report.promoteAdvice();
     }
@@ -176,7 +181,10 @@ public final class StatusCommand extends Subcommand {
   }
 
   /**
-   * Runs the monitor's checks on a database that has no table {@code outbox_registry}, and may therefore use the one-table setup. The checks may find an outbox table but not its slot. In that case, this method fetches the connectors from Kafka Connect, because their settings may name the slot, and repeats the checks with those connectors.
+   * Runs the monitor's checks on a database that has no table {@code outbox_registry}, and may
+   * therefore use the one-table setup. The checks may find an outbox table but not its slot. In
+   * that case, this method fetches the connectors from Kafka Connect, because their settings may
+   * name the slot, and repeats the checks with those connectors.
    */
   private MonitorView pollForOneTable(Context context) {
     MonitorView monitor = poll(context, List.of());

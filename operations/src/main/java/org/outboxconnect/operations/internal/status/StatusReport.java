@@ -29,8 +29,11 @@ final class StatusReport {
   private static final String DELAYED = FindingKind.OLDEST_UNPUBLISHED_TOO_OLD.rule();
 
   /**
-   * The database schema that the findings being added are about. A database can have Outbox Connect installed in several schemas, so a suggested command may have to name the schema. Each finding is stored with the current value of this field. If the finding's hint suggests a command, the report adds the stored schema to that command. The field is null if the commands
-   * need no schema.
+   * The database schema that the findings being added are about. A database can have Outbox Connect
+   * installed in several schemas, so a suggested command may have to name the schema. Each finding
+   * is stored with the current value of this field. If the finding's hint suggests a command, the
+   * report adds the stored schema to that command. The field is null if the commands need no
+   * schema.
    */
   @Nullable String schema;
 
@@ -74,7 +77,8 @@ final class StatusReport {
    * only information, and does not count as a finding.
    *
    * @param estimated the columns of {@link OutboxRow} that are estimates
-   * @param unfinishedCheck a problem code, such as {@code rows_missed}. The backlog has kept the check for that problem from finishing, so it is unknown whether the outbox has the problem
+   * @param unfinishedCheck a problem code, such as {@code rows_missed}. The backlog has kept the
+   *     check for that problem from finishing, so it is unknown whether the outbox has the problem
    */
   record BacklogRow(String outbox, List<String> estimated, @Nullable String unfinishedCheck) {}
 
@@ -171,9 +175,12 @@ final class StatusReport {
   }
 
   /**
-   * Adds the problems that the monitor's rules detect, except those that this command has already found itself. The added problems are advice instead of findings, so that the exit code stays compatible with earlier releases.
+   * Adds the problems that the monitor's rules detect, except those that this command has already
+   * found itself. The added problems are advice instead of findings, so that the exit code stays
+   * compatible with earlier releases.
    *
-   * @param hasOwnDelayLimit whether the user has given {@code --max-delay}. That option replaces the monitor's threshold, so the delays that the monitor's rules report are then left out
+   * @param hasOwnDelayLimit whether the user has given {@code --max-delay}. That option replaces
+   *     the monitor's threshold, so the delays that the monitor's rules report are then left out
    */
   void addAdvice(MonitorView monitor, boolean hasOwnDelayLimit) {
     monitor.beyond(outboxes.stream().map(OutboxRow::outbox).toList(), reported).stream()

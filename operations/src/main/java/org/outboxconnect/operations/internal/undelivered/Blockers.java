@@ -19,8 +19,9 @@ import org.outboxconnect.storeadmin.PendingEvents.State;
 final class Blockers {
 
   /**
-   * One line of the output of {@code parked list --group}. Pending events belong to the same group if their blocking events have the same topic, the same aggregate type and the same reason for being undelivered. The line counts the group's parked events and
-   * its waiting events.
+   * One line of the output of {@code parked list --group}. Pending events belong to the same group
+   * if their blocking events have the same topic, the same aggregate type and the same reason for
+   * being undelivered. The line counts the group's parked events and its waiting events.
    */
   record Group(
       String outbox,

@@ -10,7 +10,8 @@ import org.outboxconnect.storeadmin.PendingEvents.State;
 import picocli.CommandLine.Option;
 
 /**
- * The command-line options that select parked events by reason, topic and aggregate type. Each option corresponds to a column in the output of {@code parked list --group}.
+ * The command-line options that select parked events by reason, topic and aggregate type. Each
+ * option corresponds to a column in the output of {@code parked list --group}.
  */
 final class CauseFilter {
 
@@ -60,11 +61,14 @@ final class CauseFilter {
   }
 
   /**
-   * Tells the user if the options may have selected fewer events than intended. Call this method after {@link #selects} has seen all events.
- *
- * <p>The option {@code --topic} skips an event if the relay has not recorded the event's topic. If that has happened, this method warns. It throws instead if no event has matched at all.
- *
- * <p>Otherwise, this method warns if some events are parked or wait for a topic, but the options match none of them.
+   * Tells the user if the options may have selected fewer events than intended. Call this method
+   * after {@link #selects} has seen all events.
+   *
+   * <p>The option {@code --topic} skips an event if the relay has not recorded the event's topic.
+   * If that has happened, this method warns. It throws instead if no event has matched at all.
+   *
+   * <p>Otherwise, this method warns if some events are parked or wait for a topic, but the options
+   * match none of them.
    */
   void reportUnknownTopics(Plan plan) {
     String problem = "--topic skips parked events whose topic the relay has not recorded";

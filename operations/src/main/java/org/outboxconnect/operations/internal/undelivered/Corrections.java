@@ -29,7 +29,8 @@ import org.outboxconnect.storeadmin.ParkedEvents;
 import picocli.CommandLine.Option;
 
 /**
- * Defines the options with which an operator corrects an event in a command such as {@code outboxctl parked retry}, and applies those corrections to the event.
+ * Defines the options with which an operator corrects an event in a command such as {@code
+ * outboxctl parked retry}, and applies those corrections to the event.
  */
 final class Corrections {
 
@@ -183,7 +184,9 @@ final class Corrections {
   }
 
   /**
-   * Returns the event's corrected headers. The headers that were given with {@code --set headers} replace the original headers. If the payload is not JSON, however, three of the original headers are kept:
+   * Returns the event's corrected headers. The headers that were given with {@code --set headers}
+   * replace the original headers. If the payload is not JSON, however, three of the original
+   * headers are kept:
    *
    * <ul>
    *   <li>The header that marks the payload's format is always kept.

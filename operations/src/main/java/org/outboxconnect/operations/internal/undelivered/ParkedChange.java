@@ -120,7 +120,10 @@ abstract class ParkedChange extends Subcommand {
   }
 
   /**
-   * Looks for waiting events among the IDs given on the command line. Returns the IDs of the waiting events that the command can change. For each event that the command has to leave blocked, this method adds a warning to the plan. For example, a plain retry cannot help an event that waits behind a parked event.
+   * Looks for waiting events among the IDs given on the command line. Returns the IDs of the
+   * waiting events that the command can change. For each event that the command has to leave
+   * blocked, this method adds a warning to the plan. For example, a plain retry cannot help an
+   * event that waits behind a parked event.
    */
   private List<String> namedWaiting(Plan plan, PendingEvents events, Set<String> parked) {
     Set<String> named = Set.copyOf(selection.ids());

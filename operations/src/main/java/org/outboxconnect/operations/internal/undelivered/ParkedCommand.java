@@ -86,7 +86,9 @@ public final class ParkedCommand {
   }
 
   /**
-   * One line of the output of {@code parked list}. The component {@code topic} is null if the command cannot determine the event's topic. That can happen because the topic can depend on {@code topic.pattern}, which is a setting of the relay.
+   * One line of the output of {@code parked list}. The component {@code topic} is null if the
+   * command cannot determine the event's topic. That can happen because the topic can depend on
+   * {@code topic.pattern}, which is a setting of the relay.
    */
   record Row(
       String id,
@@ -223,7 +225,9 @@ public final class ParkedCommand {
     @Override
     void planPending(Plan plan, String outbox, PendingEvents events, Predicate<Pending> selected) {
       Counts counts = Counts.of(events, true, selected, this::corrected);
-      // Refuse to change the aggregate ID of several events at once. A new ID can move the events to a bucket that another polling relay is already reading. That relay might read a later one of these events before an earlier one, and would then send them out of order.
+      // Refuse to change the aggregate ID of several events at once. A new ID can move the events
+      // to a bucket that another polling relay is already reading. That relay might read a later
+      // one of these events before an earlier one, and would then send them out of order.
       if (corrections.has("aggregate_id") && counts.total() > 1) {
         throw Corrections.refused(
             "Waiting events with another aggregate ID could arrive out of order",

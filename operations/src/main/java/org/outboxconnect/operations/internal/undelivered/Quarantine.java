@@ -42,11 +42,14 @@ final class Quarantine {
   /**
    * One quarantined record.
    *
-   * @param key a string that identifies the record, and is the same for all duplicates of the record. It is not the Kafka key. If a retried event is quarantined again, its new record has a different
-   *     {@code key}
+   * @param key a string that identifies the record, and is the same for all duplicates of the
+   *     record. It is not the Kafka key. If a retried event is quarantined again, its new record
+   *     has a different {@code key}
    * @param id the event ID. A quarantined logical decoding message that contained no event has no
    *     event ID, so its {@code id} equals its {@code key}
-   * @param payload the payload in the form in which the outbox stores it; null unless the caller has asked for this event's payload. The caller does so with the argument {@code keepPayload} of the constructor of {@link Quarantine}
+   * @param payload the payload in the form in which the outbox stores it; null unless the caller
+   *     has asked for this event's payload. The caller does so with the argument {@code
+   *     keepPayload} of the constructor of {@link Quarantine}
    */
   record Entry(
       String key,
@@ -232,8 +235,9 @@ final class Quarantine {
   }
 
   /**
-   * Lowers the count of quarantined events in {@code outbox_status} because the given entries are being resolved. The new count is at most the number of the remaining unresolved records. When the count reaches zero, the monitor's
-   * alert about quarantined events ends.
+   * Lowers the count of quarantined events in {@code outbox_status} because the given entries are
+   * being resolved. The new count is at most the number of the remaining unresolved records. When
+   * the count reaches zero, the monitor's alert about quarantined events ends.
    */
   void lowerCount(List<Entry> entries) throws SQLException {
     database.execute(

@@ -37,7 +37,10 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
       """;
 
   /**
-   * Writes an event again, with the operator's corrections. The event's values normally come from its record in the quarantine topic. But that record omits values that were too large. If the event still has a retained row in the outbox, this method therefore takes the values from the row, and replaces the row with the corrected event.
+   * Writes an event again, with the operator's corrections. The event's values normally come from
+   * its record in the quarantine topic. But that record omits values that were too large. If the
+   * event still has a retained row in the outbox, this method therefore takes the values from the
+   * row, and replaces the row with the corrected event.
    */
   void write(Entry entry) throws SQLException {
     if (!Selection.isUuid(entry.id())) {
@@ -76,7 +79,8 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
   /**
    * Updates the event's headers and aggregate after the operator has corrected its topic or key.
    *
-   * <p>A corrected topic is added to the headers. The SQL write function reads the topic from the headers, and checks that the relay allows that topic.
+   * <p>A corrected topic is added to the headers. The SQL write function reads the topic from the
+   * headers, and checks that the relay allows that topic.
    *
    * <p>An event can store a Kafka producer's record, for example one that was sent with {@code
    * KafkaTemplate}. The aggregate type of such an event is derived from the topic, and the
@@ -124,7 +128,9 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
     putIfPresent(event, "aggregate_id", entry.aggregateId());
     putIfPresent(event, "payload", entry.payload());
     if (entry.field("headers.length") == null) {
-      // A quarantine record can lack the event's headers for two reasons. If they were too large, the record has the field headers.length in their place. If that field is absent too, the event's column "headers" was NULL, and an empty JSON object can replace it.
+      // A quarantine record can lack the event's headers for two reasons. If they were too large,
+      // the record has the field headers.length in their place. If that field is absent too, the
+      // event's column "headers" was NULL, and an empty JSON object can replace it.
       event.putIfAbsent("headers", "{}");
     }
     return event;

@@ -28,7 +28,9 @@ import org.outboxconnect.storeadmin.PendingEvents.State;
 import picocli.CommandLine.Option;
 
 /**
- * Implements the option {@code --include-waiting} and its related options. A <i>waiting</i> event is an undelivered event that is not parked itself. When the user selects parked events, these options also select the waiting events that would provably fail in the same way.
+ * Implements the option {@code --include-waiting} and its related options. A <i>waiting</i> event
+ * is an undelivered event that is not parked itself. When the user selects parked events, these
+ * options also select the waiting events that would provably fail in the same way.
  *
  * <p>A validation rule checks certain properties of an event, such as its aggregate type and its
  * topic. Suppose that an event was parked for violating such a rule. A waiting event with the same
@@ -72,7 +74,9 @@ final class SameCause {
   }
 
   /**
-   * Returns a predicate that selects the events that match the filter. It also selects the waiting events that would fail in the same way as those events. The predicate must be given events whose content has been loaded.
+   * Returns a predicate that selects the events that match the filter. It also selects the waiting
+   * events that would fail in the same way as those events. The predicate must be given events
+   * whose content has been loaded.
    *
    * @param isDiscard whether the events are to be discarded. With a polling relay, a discard
    *     selects a waiting event only if it waits behind a selected parked event of the same
@@ -97,7 +101,10 @@ final class SameCause {
                 .add(inputs(event.reason(), event));
           }
         });
-    // --max-bytes gives only one limit, so check whether the selected events violate different limits. An event that was parked with the reason record-size exceeds the setting payload.max.bytes. An event with any other size-related reason exceeds its topic's max.message.bytes.
+    // --max-bytes gives only one limit, so check whether the selected events violate different
+    // limits. An event that was parked with the reason record-size exceeds the setting
+    // payload.max.bytes. An event with any other size-related reason exceeds its topic's
+    // max.message.bytes.
     boolean mixesLimits = faults.containsKey("record-size") && faults.size() > 1;
     if (maxBytes != null
         && (mixesLimits || faults.values().stream().flatMap(Set::stream).distinct().count() > 1)) {
@@ -199,12 +206,13 @@ final class SameCause {
   }
 
   /**
-   * Whether the event is within the size limit {@code --max-bytes}, and would therefore not be parked for the given reason. If the reason is not about size, a small size does not help the event, so the result is false.
- *
- * <p>This method measures only the value of the event's Kafka record,
-   * without the key and the headers. An event that exceeds the limit only together with its key and
-   * headers therefore counts as fitting. Such an event is not selected, and the relay checks it
-   * later.
+   * Whether the event is within the size limit {@code --max-bytes}, and would therefore not be
+   * parked for the given reason. If the reason is not about size, a small size does not help the
+   * event, so the result is false.
+   *
+   * <p>This method measures only the value of the event's Kafka record, without the key and the
+   * headers. An event that exceeds the limit only together with its key and headers therefore
+   * counts as fitting. Such an event is not selected, and the relay checks it later.
    */
   private boolean fits(String reason, Pending event) {
     if (maxBytes == null || !(isSizeRule(reason) || isSizeRefusal(reason))) {

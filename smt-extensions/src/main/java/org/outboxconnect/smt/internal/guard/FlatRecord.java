@@ -23,7 +23,10 @@ import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 import org.outboxconnect.smt.internal.plugin.RecordHeaders;
 
 /**
- * Builds a record for the quarantine topic. The record's key and value are strings, and so are the headers that this class adds. The record has to fit the producer's size limit, so any part that is too long is left out, and replaced by headers with its length and its SHA-256 hash. An instance builds only one record, and is used by only one thread.
+ * Builds a record for the quarantine topic. The record's key and value are strings, and so are the
+ * headers that this class adds. The record has to fit the producer's size limit, so any part that
+ * is too long is left out, and replaced by headers with its length and its SHA-256 hash. An
+ * instance builds only one record, and is used by only one thread.
  */
 final class FlatRecord {
 
@@ -53,7 +56,9 @@ final class FlatRecord {
   private boolean isIncomplete;
 
   /**
-   * Starts the quarantine record with the headers of the record that it replaces. The headers in {@link #NOTES} and those with the prefix {@code outbox.} are not copied, because they are reserved for this plugin.
+   * Starts the quarantine record with the headers of the record that it replaces. The headers in
+   * {@link #NOTES} and those with the prefix {@code outbox.} are not copied, because they are
+   * reserved for this plugin.
    */
   FlatRecord(Headers before) {
     for (Header header : before) {
@@ -82,7 +87,9 @@ final class FlatRecord {
 
   /**
    * Sets the format in which the payload column stores the record's value, such as Base64 for a
-   * binary payload. {@code OutboxConverter} then decodes the column's text before the quarantine record is sent. If the text cannot be decoded in this format, the quarantine record carries the text unchanged.
+   * binary payload. {@code OutboxConverter} then decodes the column's text before the quarantine
+   * record is sent. If the text cannot be decoded in this format, the quarantine record carries the
+   * text unchanged.
    */
   void valueHasFormat(PayloadFormat stored) {
     String value = pieces.get(VALUE);

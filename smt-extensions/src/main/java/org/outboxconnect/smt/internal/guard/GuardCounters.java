@@ -14,7 +14,9 @@ import org.outboxconnect.smt.internal.row.ProbeFilter;
 /**
  * The counters of the SMT {@code OutboxGuard}. The guard quarantines events that violate one of its
  * validation rules, and drops table operations other than inserts. The guard logs only one warning
- * for each violated rule, and one for each kind of dropped operation. To tell the guard when to log, {@link #quarantined(Rule)} returns true only for the first violation of each rule, and {@link #dropped(String)} only for the first operation of each kind. Thread-safe.
+ * for each violated rule, and one for each kind of dropped operation. To tell the guard when to
+ * log, {@link #quarantined(Rule)} returns true only for the first violation of each rule, and
+ * {@link #dropped(String)} only for the first operation of each kind. Thread-safe.
  */
 public final class GuardCounters {
 

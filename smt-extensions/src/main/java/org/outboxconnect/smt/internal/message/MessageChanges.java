@@ -14,9 +14,12 @@ import org.outboxconnect.smt.internal.wal.MessageTable;
  * Converts a logical decoding message that holds an event into the change record that Debezium
  * would produce for an insert of the same event into the outbox table.
  *
- * <p>Later SMTs recognize a table by comparing Connect schema objects with {@code ==}. This class therefore creates the change record's schemas once per outbox, and caches them.
+ * <p>Later SMTs recognize a table by comparing Connect schema objects with {@code ==}. This class
+ * therefore creates the change record's schemas once per outbox, and caches them.
  *
- * <p>The outbox's name comes from the message's prefix, and any database role can write messages with arbitrary prefixes. To keep the cache from growing without bound, this class caches only the schemas of the last few outboxes. Thread-safe.
+ * <p>The outbox's name comes from the message's prefix, and any database role can write messages
+ * with arbitrary prefixes. To keep the cache from growing without bound, this class caches only the
+ * schemas of the last few outboxes. Thread-safe.
  */
 public final class MessageChanges {
 
@@ -48,8 +51,11 @@ public final class MessageChanges {
    * Returns the change record for the message: a new record with the same headers, offset and
    * timestamp.
    *
-   * @param message the logical decoding message that {@link LogicalMessage#forOutbox} has found in the record
-   * @param event the event that {@link LogicalMessage#row} has read from the message. {@code row} returns an event only if the message's prefix names an outbox, so the outbox's name is always present.
+   * @param message the logical decoding message that {@link LogicalMessage#forOutbox} has found in
+   *     the record
+   * @param event the event that {@link LogicalMessage#row} has read from the message. {@code row}
+   *     returns an event only if the message's prefix names an outbox, so the outbox's name is
+   *     always present.
    */
   public <R extends ConnectRecord<R>> R changeOf(
       R record, LogicalMessage message, MessageRow event) {

@@ -60,7 +60,9 @@ public final class PayloadMarker {
    * Checks that the converter will decode the row's payload. That requires the record's headers to
    * name the same format as the row.
    *
-   * @throws DataException if the formats differ. The fault then lies in the connector's configuration, and not in the event. {@code OutboxGuard}'s setting {@code on.violation} applies only to invalid events, so it does not prevent this exception.
+   * @throws DataException if the formats differ. The fault then lies in the connector's
+   *     configuration, and not in the event. {@code OutboxGuard}'s setting {@code on.violation}
+   *     applies only to invalid events, so it does not prevent this exception.
    */
   public static void requireNoted(OutboxRow row, Headers headers) {
     PayloadFormat format = HeaderSet.formatOf(row.textIfAny(Column.HEADERS));

@@ -32,7 +32,8 @@ public final class PluginCounters {
    * Declares a counter.
    *
    * @param name the metric's name, in lower case with dashes, and ending in {@code -total}
-   * @param description the metric's description, which explains what is counted, and any action that an operator should take when the count rises
+   * @param description the metric's description, which explains what is counted, and any action
+   *     that an operator should take when the count rises
    */
   public LongAdder counter(String name, String description) {
     return counter(name, description, Map.of());
@@ -55,7 +56,10 @@ public final class PluginCounters {
    *
    * <p>If a task cannot start because one of its plugins fails, Connect 4.1 to 4.4 does not close
    * the plugins that it has already created. Their metrics stay registered until the worker exits,
-   * so the names are already taken when the task starts again. If a name is taken, this method adds the tag {@code start} to make the name unique. The tag's value is the lowest unused number, beginning with 2. Once the user has corrected the configuration, the task can therefore start and register its metrics.
+   * so the names are already taken when the task starts again. If a name is taken, this method adds
+   * the tag {@code start} to make the name unique. The tag's value is the lowest unused number,
+   * beginning with 2. Once the user has corrected the configuration, the task can therefore start
+   * and register its metrics.
    */
   public void showIn(PluginMetrics metrics) {
     counters.forEach(

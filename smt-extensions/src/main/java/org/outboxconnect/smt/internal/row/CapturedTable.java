@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.records.internal.row.Column;
 
 /**
- * Reads the parts of Debezium's change events for one table: the operation, the changed row and the source. The table can be any table that Debezium captures, not only an outbox.
+ * Reads the parts of Debezium's change events for one table: the operation, the changed row and the
+ * source. The table can be any table that Debezium captures, not only an outbox.
  *
  * <p>Debezium calls the schema of a change event the envelope. This class recognizes an envelope by
  * the schema's name and fields. It cannot use Debezium's classes for that, because Connect hides
@@ -114,7 +115,8 @@ final class CapturedTable {
   }
 
   /**
-   * Creates the error for a change event whose table is not an outbox. The error message lists the names of the table's columns, but never their values.
+   * Creates the error for a change event whose table is not an outbox. The error message lists the
+   * names of the table's columns, but never their values.
    */
   DataException foreign(Struct change) {
     List<String> columns =

@@ -5,12 +5,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The services that the task of {@code OutboxCdcSource} provides to the SMT {@code OutboxGuard}.
- * That SMT is called the <i>guard</i>. Connect gives an SMT no access to the task, but runs the SMT on the task's thread. The task therefore passes this object to the guard in a thread-local variable.
+ * That SMT is called the <i>guard</i>. Connect gives an SMT no access to the task, but runs the SMT
+ * on the task's thread. The task therefore passes this object to the guard in a thread-local
+ * variable.
  *
  * @param validates whether the task validates each event itself and parks the invalid ones. If so,
  *     no invalid event reaches the guard.
  * @param keeper a callback that stores the complete event in the database, and throws if that
- *     fails. The guard calls the callback when it quarantines an event that is too large to fit completely into a record of the quarantine topic.
+ *     fails. The guard calls the callback when it quarantines an event that is too large to fit
+ *     completely into a record of the quarantine topic.
  * @param remedy the advice that the guard adds to its error message when an invalid event makes the
  *     task fail. It tells the operator how to make the connector continue past that event.
  */

@@ -3,7 +3,8 @@ package org.outboxconnect.smt.internal.row;
 import java.util.function.IntFunction;
 
 /**
- * A small cache without keys. Callers find an entry by scanning all entries, which is quicker than computing the cached value again. The newest entry comes first, and the oldest is evicted.
+ * A small cache without keys. Callers find an entry by scanning all entries, which is quicker than
+ * computing the cached value again. The newest entry comes first, and the oldest is evicted.
  *
  * <p>Thread-safe, but if two threads add at once, one entry may be lost.
  *

@@ -38,7 +38,8 @@ public final class OutboxTables {
   }
 
   /**
-   * Classifies a record as one of three kinds: an insert into an outbox, another change of an outbox, or a record that describes no table change.
+   * Classifies a record as one of three kinds: an insert into an outbox, another change of an
+   * outbox, or a record that describes no table change.
    *
    * @throws DataException for a captured change of a table that is not an outbox; the message names
    *     that table. Without this exception, the mistake would go unnoticed: the task would stay
@@ -73,9 +74,13 @@ public final class OutboxTables {
   }
 
   /**
-   * Whether the operation adds a row. Besides an insert (operation {@code c}), that includes a row that Debezium has read during a snapshot of the table (operation {@code r}).
- *
- * <p>A snapshot's rows are published as events because the user has asked for the snapshot, and because Debezium's EventRouter transform also treats them as inserts. The rows would otherwise end up on Debezium's topic for the table, where no event consumer sees them. If a snapshot contains an event that was already published, consumers detect the duplicate by its ID.
+   * Whether the operation adds a row. Besides an insert (operation {@code c}), that includes a row
+   * that Debezium has read during a snapshot of the table (operation {@code r}).
+   *
+   * <p>A snapshot's rows are published as events because the user has asked for the snapshot, and
+   * because Debezium's EventRouter transform also treats them as inserts. The rows would otherwise
+   * end up on Debezium's topic for the table, where no event consumer sees them. If a snapshot
+   * contains an event that was already published, consumers detect the duplicate by its ID.
    */
   private static boolean isInsert(String operation) {
     return operation.equals("c") || operation.equals("r");

@@ -38,7 +38,9 @@ public final class ProbeFilter {
   }
 
   /**
-   * Whether the row is a probe. The aggregate type and the event type do not prove that, because a real event that was written with an earlier release may have the same two types. This method therefore also requires a probe's empty payload and numeric aggregate ID.
+   * Whether the row is a probe. The aggregate type and the event type do not prove that, because a
+   * real event that was written with an earlier release may have the same two types. This method
+   * therefore also requires a probe's empty payload and numeric aggregate ID.
    */
   private static boolean isProbe(CapturedRow row) {
     return "outbox-probe".equals(row.textIfAny(Column.AGGREGATE_TYPE))

@@ -12,8 +12,10 @@ import org.outboxconnect.records.internal.header.JsonSyntaxException;
  * payload, are in the text format of jsonb. Headers and payload are copied verbatim, never
  * reformatted.
  *
- * <p>Only this exact form is accepted as an event. Another order of the members, whitespace between them, an extra or missing member, or any byte before or after the object makes the text unacceptable. Such a text was not written by {@code
- * outbox_emit}, and a lenient parser would have to guess what was meant
+ * <p>Only this exact form is accepted as an event. Another order of the members, whitespace between
+ * them, an extra or missing member, or any byte before or after the object makes the text
+ * unacceptable. Such a text was not written by {@code outbox_emit}, and a lenient parser would have
+ * to guess what was meant
  * (docs/development/rationale.md#why-is-a-message-accepted-in-one-form-only).
  *
  * @param id UUID in PostgreSQL's text format
@@ -71,7 +73,8 @@ public record MessageRow(
   }
 
   /**
-   * Whether the ID is a UUID and the headers are an object, as the outbox table requires of its rows.
+   * Whether the ID is a UUID and the headers are an object, as the outbox table requires of its
+   * rows.
    */
   private boolean isComplete() {
     return isUuid(id) && headers.charAt(0) == '{';

@@ -13,8 +13,10 @@ import org.outboxconnect.connect.internal.CheckedStruct;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
 /**
- * Creates change events in Debezium's format for events that Debezium has not read. Such an event comes either from a fallback row or from the direct reader, which decodes the WAL without Debezium. The change events contain only the fields that the SMTs read. That is enough for the SMTs to produce
- * the same bytes as from Debezium's own change events.
+ * Creates change events in Debezium's format for events that Debezium has not read. Such an event
+ * comes either from a fallback row or from the direct reader, which decodes the WAL without
+ * Debezium. The change events contain only the fields that the SMTs read. That is enough for the
+ * SMTs to produce the same bytes as from Debezium's own change events.
  */
 public final class ChangeEvents {
 
@@ -153,7 +155,11 @@ public final class ChangeEvents {
   }
 
   /**
-   * Restores the column definitions in an envelope, which is the Connect schema of a change event. If Debezium cannot find a table, for example because the table was dropped, it makes every column optional. For such an envelope, this method returns a copy with the usual column definitions of an outbox table. If Debezium has found the table, the envelope is returned unchanged.
+   * Restores the column definitions in an envelope, which is the Connect schema of a change event.
+   * If Debezium cannot find a table, for example because the table was dropped, it makes every
+   * column optional. For such an envelope, this method returns a copy with the usual column
+   * definitions of an outbox table. If Debezium has found the table, the envelope is returned
+   * unchanged.
    */
   public static Schema withOutboxColumns(Schema envelope) {
     Schema row = envelope.field("after").schema();

@@ -38,7 +38,9 @@ public final class ChangeInspector implements EventInspector {
 
   /**
    * Finds the ID and aggregate type at the start of a logical decoding message, without parsing the
-   * rest. The task's {@code ChangeFilter} may already have converted the message to a row, whose columns this class then reads. This pattern is needed only if the filter has left the message for the SMT {@code OutboxMessage} to parse.
+   * rest. The task's {@code ChangeFilter} may already have converted the message to a row, whose
+   * columns this class then reads. This pattern is needed only if the filter has left the message
+   * for the SMT {@code OutboxMessage} to parse.
    */
   private static final Pattern MESSAGE_START =
       Pattern.compile("\\{\"id\":\"([^\"]*)\",\"aggregate_type\":\"([^\"]*)\"");
@@ -168,10 +170,13 @@ public final class ChangeInspector implements EventInspector {
   }
 
   /**
-   * Returns the record's {@link Envelope}, or null if the record has none. An event can name its own topic instead of using the topic of its aggregate type. The payload of such an event is an envelope, which contains the topic and the value for the Kafka record.
+   * Returns the record's {@link Envelope}, or null if the record has none. An event can name its
+   * own topic instead of using the topic of its aggregate type. The payload of such an event is an
+   * envelope, which contains the topic and the value for the Kafka record.
    *
-   * <p>Only a payload with the format {@code BYTES} can be an envelope. This method reads the format from a record header that {@link PayloadFormats#note} adds. Until that header has been added, the result is null even for a record that has an
-   * envelope.
+   * <p>Only a payload with the format {@code BYTES} can be an envelope. This method reads the
+   * format from a record header that {@link PayloadFormats#note} adds. Until that header has been
+   * added, the result is null even for a record that has an envelope.
    */
   @SuppressWarnings(
       "ReferenceEquality") // The cache compares records by identity, because equals costs more than
@@ -208,9 +213,13 @@ public final class ChangeInspector implements EventInspector {
   }
 
   /**
-   * Whether the record is a test event, which {@code outboxctl} writes to check delivery. Test events are recognized by their special aggregate type. The task skips a test event if the producer may be unable to write to the event's topic.
- *
- * <p>A malformed logical decoding message must not be skipped, because it has to reach {@code OutboxGuard}, the SMT that validates events. So a malformed message never counts as a test event, even if it has the special aggregate type.
+   * Whether the record is a test event, which {@code outboxctl} writes to check delivery. Test
+   * events are recognized by their special aggregate type. The task skips a test event if the
+   * producer may be unable to write to the event's topic.
+   *
+   * <p>A malformed logical decoding message must not be skipped, because it has to reach {@code
+   * OutboxGuard}, the SMT that validates events. So a malformed message never counts as a test
+   * event, even if it has the special aggregate type.
    */
   public static boolean isTestEvent(SourceRecord record) {
     return TopicNaming.TEST_TYPE.equals(text(record, "aggregate_type", 2))

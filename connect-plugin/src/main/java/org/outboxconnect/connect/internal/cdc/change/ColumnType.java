@@ -18,7 +18,8 @@ import org.apache.kafka.connect.data.SchemaBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The column types whose values the connector can convert without Debezium. For every type except {@link #OTHER}, the conversion produces the same value as Debezium would.
+ * The column types whose values the connector can convert without Debezium. For every type except
+ * {@link #OTHER}, the conversion produces the same value as Debezium would.
  */
 public enum ColumnType {
   TEXT,
@@ -32,8 +33,8 @@ public enum ColumnType {
   BYTEA,
 
   /**
-   * Any other type. None of an outbox's standard columns has such a type. The value stays in PostgreSQL's
-   * text form, whereas Debezium would convert it.
+   * Any other type. None of an outbox's standard columns has such a type. The value stays in
+   * PostgreSQL's text form, whereas Debezium would convert it.
    */
   OTHER;
 

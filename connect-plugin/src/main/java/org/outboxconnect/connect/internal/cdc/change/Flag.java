@@ -4,7 +4,8 @@ import org.apache.kafka.connect.source.SourceRecord;
 
 /**
  * A flag, which is a row of the table {@code outbox_fallback}. A flag marks a row of an outbox
- * table as a fallback row. The relay cannot rely on a slot to deliver the insert of a fallback row, so it must read the row from the outbox table.
+ * table as a fallback row. The relay cannot rely on a slot to deliver the insert of a fallback row,
+ * so it must read the row from the outbox table.
  */
 public record Flag(Table table, long lsn, long position, String id) {
 

@@ -23,9 +23,14 @@ import org.outboxconnect.smt.internal.wal.MessageRow;
  * <ul>
  *   <li>The first says whether the event is binary or a tombstone (see {@link PayloadMarker}).
  *   <li>The second contains the event's CloudEvents attribute {@code source}.
- *   <li>The third contains the time at which the record's timestamp expires. </ul>
+ *   <li>The third contains the time at which the record's timestamp expires.
+ * </ul>
  *
- * <p>The third note is only for a record that the application has sent through {@code OutboxProducer} without a timestamp. Such a record normally gets the time of that send as its timestamp. Kafka's retention counts from the timestamp, so Kafka could delete the record at once if it is delivered late. A record that is delivered after the expiry therefore gets the current time instead (see {@link SendTimes}).
+ * <p>The third note is only for a record that the application has sent through {@code
+ * OutboxProducer} without a timestamp. Such a record normally gets the time of that send as its
+ * timestamp. Kafka's retention counts from the timestamp, so Kafka could delete the record at once
+ * if it is delivered late. A record that is delivered after the expiry therefore gets the current
+ * time instead (see {@link SendTimes}).
  */
 public final class PayloadFormats {
 
@@ -51,8 +56,10 @@ public final class PayloadFormats {
 
   /**
    * Adds the notes to the record's headers.
- *
- * <p>A binary payload or a tombstone is stored as text, which only {@code OutboxConverter} decodes. Any other converter would publish that text instead of the real value. For such an event, this method therefore throws unless the connector has {@code OutboxConverter}.
+   *
+   * <p>A binary payload or a tombstone is stored as text, which only {@code OutboxConverter}
+   * decodes. Any other converter would publish that text instead of the real value. For such an
+   * event, this method therefore throws unless the connector has {@code OutboxConverter}.
    */
   public void note(SourceRecord record) {
     String headers = headersOf(record);
@@ -98,7 +105,10 @@ public final class PayloadFormats {
   }
 
   /**
-   * Whether a logical decoding message's bytes contain the name of the format marker. The marker is the header that identifies a binary payload or a tombstone. Searching the bytes is much cheaper than parsing the message, and the SMT {@code OutboxMessage} has to parse the message later anyway.
+   * Whether a logical decoding message's bytes contain the name of the format marker. The marker is
+   * the header that identifies a binary payload or a tombstone. Searching the bytes is much cheaper
+   * than parsing the message, and the SMT {@code OutboxMessage} has to parse the message later
+   * anyway.
    */
   private static boolean mayHaveMarker(LogicalMessage message) {
     return new String(message.content(), StandardCharsets.ISO_8859_1)

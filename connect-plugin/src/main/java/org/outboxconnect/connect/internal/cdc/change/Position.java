@@ -14,7 +14,8 @@ import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
  * message.
  *
  * <p>A position is also a map, which serves as the Connect offset of the change's record. The map's
- * entries are created only on demand, because Connect reads the offsets of only a few records. When a position is created from an offset, a missing numeric entry is read as 0.
+ * entries are created only on demand, because Connect reads the offsets of only a few records. When
+ * a position is created from an offset, a missing numeric entry is read as 0.
  *
  * <p>The slot is read either by Debezium or by the direct reader, which decodes the WAL without
  * Debezium. The offset has Debezium's format with a few more keys, so each reader can continue from
@@ -24,7 +25,9 @@ import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
  * LSN. A row's LSN is the start of its WAL record, and the rows that a {@code COPY} inserts can
  * share one WAL record. A message's LSN is the end of its WAL record, which can also be the start
  * of the next record. One LSN can therefore belong to several rows and to at most one message.
- * PostgreSQL may decode that message before or after the rows. If one counter numbered both the rows and the message, a row's number would depend on that order. A position therefore counts only the rows of its LSN, and separately notes whether the message has been streamed.
+ * PostgreSQL may decode that message before or after the rows. If one counter numbered both the
+ * rows and the message, a row's number would depend on that order. A position therefore counts only
+ * the rows of its LSN, and separately notes whether the message has been streamed.
  */
 public final class Position extends AbstractMap<String, Object> {
 
@@ -162,7 +165,8 @@ public final class Position extends AbstractMap<String, Object> {
   }
 
   /**
-   * Returns a copy of this position with the given origin. The origin affects the LSN that is confirmed to the slot: the copy's {@link #commitLsn} is at least the origin's start LSN.
+   * Returns a copy of this position with the given origin. The origin affects the LSN that is
+   * confirmed to the slot: the copy's {@link #commitLsn} is at least the origin's start LSN.
    */
   public Position from(Origin reader) {
     return new Position(given, transaction, lsn, type, rows, hasMessage, reader);
@@ -236,10 +240,13 @@ public final class Position extends AbstractMap<String, Object> {
   }
 
   /**
-   * Adds a note to the offset that identifies the last held event. A held event is one that the relay has stored in {@code outbox_held} instead of sending it. Call this method before Connect gets the record.
+   * Adds a note to the offset that identifies the last held event. A held event is one that the
+   * relay has stored in {@code outbox_held} instead of sending it. Call this method before Connect
+   * gets the record.
    *
    * <p>A session that resumes at this offset skips all earlier events in the slot, including those
-   * that were held. That is safe only if {@code outbox_held} still contains the held events. A restore of the database can have removed them, and the note lets the session detect that.
+   * that were held. That is safe only if {@code outbox_held} still contains the held events. A
+   * restore of the database can have removed them, and the note lets the session detect that.
    *
    * @param byInstallation the sequence number of the last held event, for each installation (a
    *     schema in which the outbox migrations ran)

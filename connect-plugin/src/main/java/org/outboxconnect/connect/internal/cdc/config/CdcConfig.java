@@ -225,7 +225,8 @@ public final class CdcConfig {
 
   /**
    * Returns the JDBC driver's properties, from the keys {@code database.*} and {@code driver.*}.
-   * Debezium passes the keys with either prefix to the driver, so the connector does the same for its own connection.
+   * Debezium passes the keys with either prefix to the driver, so the connector does the same for
+   * its own connection.
    */
   public Properties driverProperties() {
     Properties properties = new Properties();
@@ -291,9 +292,12 @@ public final class CdcConfig {
 
   /**
    * The maximum number of records in a batch.
- *
- * <p>This method, {@link #batchBytes} and {@link #idleWait} apply only if the task uses the direct reader or the fast path. The direct reader ({@code reader=direct}) decodes the WAL without Debezium. The fast path ({@code fast.path.enabled}) speeds Debezium up by using its internals. With either of them, the task does not wait for a batch to fill. It hands the batch to Connect as soon as the replication socket has no
-   * more data.
+   *
+   * <p>This method, {@link #batchBytes} and {@link #idleWait} apply only if the task uses the
+   * direct reader or the fast path. The direct reader ({@code reader=direct}) decodes the WAL
+   * without Debezium. The fast path ({@code fast.path.enabled}) speeds Debezium up by using its
+   * internals. With either of them, the task does not wait for a batch to fill. It hands the batch
+   * to Connect as soon as the replication socket has no more data.
    */
   public int batchRecords() {
     return Math.max(1_024, parsed.getInt(BATCH_RECORDS));
@@ -312,12 +316,14 @@ public final class CdcConfig {
   /**
    * Returns how old the relay's acknowledged time can become while the relay is healthy. The
    * acknowledged time is the commit time up to which Kafka has acknowledged every record, and each
-   * heartbeat stores it in the database. By default, writers store no safety copies until the acknowledged time is older than the returned age.
+   * heartbeat stores it in the database. By default, writers store no safety copies until the
+   * acknowledged time is older than the returned age.
    *
-   * <p>The result is two heartbeat intervals plus 5 seconds, because the acknowledged time becomes two intervals old even if the relay is healthy. Suppose that the relay writes heartbeat A. The relay reads A
-   * back from the slot, and Kafka acknowledges the records up to A. One interval after A, heartbeat
-   * B stores A's commit time as the acknowledged time. That value stays in the database for a
-   * second interval, until heartbeat C replaces it.
+   * <p>The result is two heartbeat intervals plus 5 seconds, because the acknowledged time becomes
+   * two intervals old even if the relay is healthy. Suppose that the relay writes heartbeat A. The
+   * relay reads A back from the slot, and Kafka acknowledges the records up to A. One interval
+   * after A, heartbeat B stores A's commit time as the acknowledged time. That value stays in the
+   * database for a second interval, until heartbeat C replaces it.
    */
   public Duration healthyAge() {
     Duration age = heartbeatInterval().multipliedBy(2).plusSeconds(5);

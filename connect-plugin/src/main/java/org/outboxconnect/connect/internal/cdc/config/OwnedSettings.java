@@ -17,8 +17,8 @@ public final class OwnedSettings {
   /**
    * A setting whose value the connector chooses itself.
    *
-   * @param accepted a regular expression for the harmless values that a user may configure.
-   *     The user's value is only checked. Debezium always gets {@code value}.
+   * @param accepted a regular expression for the harmless values that a user may configure. The
+   *     user's value is only checked. Debezium always gets {@code value}.
    */
   private record Owned(String key, String value, String accepted, String reason) {
     Owned(String key, String value, String reason) {

@@ -92,7 +92,11 @@ public record Problem(String key, String cause, String remedy) {
   }
 
   /**
-   * Describes a connection failure, and chooses the configuration key that the problem concerns. The value of each of the {@code FACTORY_KEYS} is the name of a class that the JDBC driver has to load. If the driver cannot load such a class, the driver's error contains the class name. This method then chooses the key that has that name as its value. For any other failure, it chooses the key of the database host.
+   * Describes a connection failure, and chooses the configuration key that the problem concerns.
+   * The value of each of the {@code FACTORY_KEYS} is the name of a class that the JDBC driver has
+   * to load. If the driver cannot load such a class, the driver's error contains the class name.
+   * This method then chooses the key that has that name as its value. For any other failure, it
+   * chooses the key of the database host.
    */
   private static Problem ofConnection(String cause, CdcConfig config) {
     for (String key : FACTORY_KEYS) {

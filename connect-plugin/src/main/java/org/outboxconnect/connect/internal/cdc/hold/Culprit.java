@@ -8,7 +8,9 @@ import org.outboxconnect.connect.internal.cdc.store.HeldStore;
  * The reason for parking an event that has caused a task to fail.
  *
  * @param reason the text that operators see
- * @param mayConcernTopic whether the cause may lie in the topic instead of the event. If two events of one topic are parked within ten minutes, and this value is true for both, the relay holds all events of that topic.
+ * @param mayConcernTopic whether the cause may lie in the topic instead of the event. If two events
+ *     of one topic are parked within ten minutes, and this value is true for both, the relay holds
+ *     all events of that topic.
  */
 public record Culprit(String reason, boolean mayConcernTopic) {
 
@@ -18,7 +20,9 @@ public record Culprit(String reason, boolean mayConcernTopic) {
    * ChainProbe}).
    *
    * <p>Suppose that an SMT removes duplicates, and stores the event's ID during the trial run. When
-   * the task then really sends the event, the SMT finds the ID and drops the event. To keep the event from being lost, the relay parks it. The event stays parked until an operator acts, because the relay does not retry it automatically.
+   * the task then really sends the event, the SMT finds the ID and drops the event. To keep the
+   * event from being lost, the relay parks it. The event stays parked until an operator acts,
+   * because the relay does not retry it automatically.
    */
   public static final Culprit DROPPED = new Culprit("dropped-after-probe", false);
 

@@ -14,7 +14,8 @@ sealed interface Decision {
   Send SEND = new Send();
 
   /**
-   * Holds an event that has to wait for another event. Usually, the other event is an earlier one that is already held. The explanation is empty, which keeps this decision out of the log.
+   * Holds an event that has to wait for another event. Usually, the other event is an earlier one
+   * that is already held. The explanation is empty, which keeps this decision out of the log.
    */
   Hold QUEUE = new Hold(new HeldStore.HoldReason(HeldState.QUEUED, null), "");
 

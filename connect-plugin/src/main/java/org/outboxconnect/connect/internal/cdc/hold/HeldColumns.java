@@ -79,7 +79,10 @@ final class HeldColumns {
   }
 
   /**
-   * Rebuilds a change event from the columns that are stored in {@code outbox_held}. A record's offset is normally its position in the slot's stream. The rebuilt event is not read from the slot, so it has no such position. Its offset is therefore {@code previous}, the position of the previous record.
+   * Rebuilds a change event from the columns that are stored in {@code outbox_held}. A record's
+   * offset is normally its position in the slot's stream. The rebuilt event is not read from the
+   * slot, so it has no such position. Its offset is therefore {@code previous}, the position of the
+   * previous record.
    */
   SourceRecord change(String schema, String table, HeldStore.Columns row, Position previous)
       throws SQLException {
@@ -123,7 +126,9 @@ final class HeldColumns {
   }
 
   /**
-   * Converts a value to JSON text and back. The text includes the value's Connect schema. This class is needed because a user can add a column to the outbox table, and that column can have a type that only Debezium can convert.
+   * Converts a value to JSON text and back. The text includes the value's Connect schema. This
+   * class is needed because a user can add a column to the outbox table, and that column can have a
+   * type that only Debezium can convert.
    */
   private static final class OtherTypes {
 

@@ -23,10 +23,11 @@ import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * Manages the held events of every installation whose outboxes the CDC relay reads through its slot. An installation is a schema in which
- * the outbox migrations ran. This class starts a <i>pass</i> whenever an operator has retried or
- * discarded an event, or a topic has become available. In a pass, {@link Release} reads the held
- * events page by page, and sends the events that do not have to wait any longer.
+ * Manages the held events of every installation whose outboxes the CDC relay reads through its
+ * slot. An installation is a schema in which the outbox migrations ran. This class starts a
+ * <i>pass</i> whenever an operator has retried or discarded an event, or a topic has become
+ * available. In a pass, {@link Release} reads the held events page by page, and sends the events
+ * that do not have to wait any longer.
  */
 final class HeldTables {
 
@@ -51,8 +52,10 @@ final class HeldTables {
   }
 
   /**
-   * Begins to manage the installations that are new in {@code findings}. Then starts a pass if an operator has retried or discarded an event, or if a topic has become available. Call this method before each use of this object, but not while a page of held events waits
-   * for Kafka's acknowledgment.
+   * Begins to manage the installations that are new in {@code findings}. Then starts a pass if an
+   * operator has retried or discarded an event, or if a topic has become available. Call this
+   * method before each use of this object, but not while a page of held events waits for Kafka's
+   * acknowledgment.
    */
   void refresh(Findings findings) throws SQLException {
     installationOfOutbox = findings.installationOfOutbox();
@@ -118,7 +121,10 @@ final class HeldTables {
    * Finds which of these events an operator has discarded, and returns the results by event ID.
    * Call this method after {@link #heldAmong}.
    *
-   * <p>Suppose that this method were called first, and that an operator discarded a held event between the two calls. This method would run too early to find the event as discarded, and {@code heldAmong} would run too late to find it as held. The relay could then publish the discarded event.
+   * <p>Suppose that this method were called first, and that an operator discarded a held event
+   * between the two calls. This method would run too early to find the event as discarded, and
+   * {@code heldAmong} would run too late to find it as held. The relay could then publish the
+   * discarded event.
    */
   Map<UUID, List<HeldStore.Discard>> discardsOf(List<Triage.@Nullable Event> events)
       throws SQLException {

@@ -22,27 +22,33 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Implements the setting {@code on.violation=park}. If an event cannot be sent, this class stores
- * that event and the later events of its aggregate in {@code outbox_held}. The stored events are called <i>held</i> events. This class returns all other events to its caller for sending. An instance lasts for one {@code Session}, which is one connection to the slot. Only the task's thread may use this class.
+ * that event and the later events of its aggregate in {@code outbox_held}. The stored events are
+ * called <i>held</i> events. This class returns all other events to its caller for sending. An
+ * instance lasts for one {@code Session}, which is one connection to the slot. Only the task's
+ * thread may use this class.
  *
- * <p>To <i>release</i> a held event is to send it from the table. Events are released in a <i>pass</i>, in which {@link Release} reads the table page by page. A record is <i>in flight</i> if
- * it has been sent, but Kafka has not yet acknowledged it.
+ * <p>To <i>release</i> a held event is to send it from the table. Events are released in a
+ * <i>pass</i>, in which {@link Release} reads the table page by page. A record is <i>in flight</i>
+ * if it has been sent, but Kafka has not yet acknowledged it.
  *
  * <p><b>Durability.</b> Suppose that event A is stored as held, and a later event B of another
  * aggregate is sent. Once B's offset is confirmed, the slot advances past A too. A then exists only
  * in the table, and a failover to a standby that lacks A's row would lose A. This class therefore
  * returns B only after A's row has reached the database's standbys. A restore from a backup can
- * still remove the row. Each offset therefore also contains the sequence number of the last held event, so that a later session can check whether the table has lost events.
+ * still remove the row. Each offset therefore also contains the sequence number of the last held
+ * event, so that a later session can check whether the table has lost events.
  *
  * <p><b>Order.</b> After a crash, the table can have the wrong order for a while. Suppose that
  * events 1 and 2 belong to one aggregate:
  *
  * <ol>
- *   <li>Event 1 is sent. While it is in flight, event 2 turns out to be undeliverable, and is stored as held.
+ *   <li>Event 1 is sent. While it is in flight, event 2 turns out to be undeliverable, and is
+ *       stored as held.
  *   <li>The task crashes, and a new session begins.
- *   <li>The slot redelivers event 1. Its aggregate has a held event, so event 1 is stored too, behind event 2.
- *       The order is wrong.
- *   <li>The slot redelivers event 2. A redelivered event that is already stored moves to the end of the table,
- *       so the order is correct again.
+ *   <li>The slot redelivers event 1. Its aggregate has a held event, so event 1 is stored too,
+ *       behind event 2. The order is wrong.
+ *   <li>The slot redelivers event 2. A redelivered event that is already stored moves to the end of
+ *       the table, so the order is correct again.
  * </ol>
  *
  * <p>A release between steps 3 and 4 would send event 2 first. No event is therefore released until
@@ -84,9 +90,14 @@ public final class Holding {
   private record AwaitingStandbys(long storedLsn, Sorter.Sorted batch) implements State {}
 
   /**
-   * The rest of a batch waits until Kafka has acknowledged every earlier record. These records are <i>unsorted</i>: the {@link Sorter} has not yet divided them into records to send and events to hold.
- *
- * <p>The first of these records has to be held, but storing an event while another is in flight can leave the table in the wrong order after a crash. Redelivery by the slot normally corrects that order, as the class comment shows. The slot does not redeliver a fallback row, so the sorter waits if either of the two events may be a fallback row.
+   * The rest of a batch waits until Kafka has acknowledged every earlier record. These records are
+   * <i>unsorted</i>: the {@link Sorter} has not yet divided them into records to send and events to
+   * hold.
+   *
+   * <p>The first of these records has to be held, but storing an event while another is in flight
+   * can leave the table in the wrong order after a crash. Redelivery by the slot normally corrects
+   * that order, as the class comment shows. The slot does not redeliver a fallback row, so the
+   * sorter waits if either of the two events may be a fallback row.
    */
   private record AwaitingAcknowledgments(List<SourceRecord> unsorted) implements State {}
 
@@ -202,7 +213,9 @@ public final class Holding {
     if (state instanceof PageUnsent page) {
       state = new Releasing(page.release);
     }
-    // Ignore the receipt of an empty batch, which covers no additional record. lastReceipt may belong to a page of held events that is still in flight. It must not be replaced then, because only the page's own receipt shows which records of the page are acknowledged.
+    // Ignore the receipt of an empty batch, which covers no additional record. lastReceipt may
+    // belong to a page of held events that is still in flight. It must not be replaced then,
+    // because only the page's own receipt shows which records of the page are acknowledged.
     if (!receipt.isEmpty()) {
       lastReceipt = receipt;
     }

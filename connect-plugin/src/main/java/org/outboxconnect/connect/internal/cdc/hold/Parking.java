@@ -34,8 +34,8 @@ public final class Parking {
 
   /**
    * Logs that the task omits an event that the slot has redelivered. The event is omitted because
-   * an operator has discarded it, or because a retry has already delivered it. Call it on the task's
-   * thread.
+   * an operator has discarded it, or because a retry has already delivered it. Call it on the
+   * task's thread.
    */
   void reportOmitted(String eventId) {
     if (omitted++ < MAX_LOGGED) {

@@ -19,19 +19,26 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  * outbox_held}, stores the parked and held events of the CDC relay.
  *
  * <p>This class works in passes. A <i>pass</i> reads the table once, in order, one page of rows at
- * a time. A pass starts only when something has changed, for example when an operator has retried an event. Between passes, the waiting events are not read again.
+ * a time. A pass starts only when something has changed, for example when an operator has retried
+ * an event. Between passes, the waiting events are not read again.
  *
  * <p>Only one page at a time is <i>in flight</i>, that is, sent but not yet acknowledged by Kafka.
- * When Kafka has acknowledged a page, the rows of the sent events are deleted, and only then is the next page read. So if a row of an earlier page is still in the table, its event could not be sent, and the later events of the same aggregate have to wait too.
+ * When Kafka has acknowledged a page, the rows of the sent events are deleted, and only then is the
+ * next page read. So if a row of an earlier page is still in the table, its event could not be
+ * sent, and the later events of the same aggregate have to wait too.
  *
- * <p>A <i>session</i> is one connection of the task to the slot. Each session has its own instances of this class.
+ * <p>A <i>session</i> is one connection of the task to the slot. Each session has its own instances
+ * of this class.
  */
 final class Release {
 
   private enum Pass {
     NONE,
     READING,
-    /** The last page has been read. The pass ends when the rows of that page's sent events are deleted. */
+    /**
+     * The last page has been read. The pass ends when the rows of that page's sent events are
+     * deleted.
+     */
     AT_LAST_PAGE
   }
 
@@ -43,13 +50,14 @@ final class Release {
   private final Retries retries;
 
   /**
-   * The state of the current pass. Each session begins with a pass, because the reasons for holding events may have disappeared before the
-   * session began.
+   * The state of the current pass. Each session begins with a pass, because the reasons for holding
+   * events may have disappeared before the session began.
    */
   private Pass pass = Pass.READING;
 
   /**
-   * The topics for which this pass has already recorded that a partition is unavailable. The pass records this once per topic, in the row of the first event that waits for such a partition.
+   * The topics for which this pass has already recorded that a partition is unavailable. The pass
+   * records this once per topic, in the row of the first event that waits for such a partition.
    */
   private final Set<String> explainedTopics = new HashSet<>();
 
@@ -114,12 +122,15 @@ final class Release {
   /**
    * Ensures that an event which an operator has retried is not lost if an SMT drops it.
    *
-   * <p>Suppose that an event has caused an earlier task to fail. To diagnose the failure, that task may have given the event a <i>trial run</i>, also called a probe. A trial run passes the event through a copy of the SMTs without sending it. An SMT that removes duplicates may have recorded the event as seen during the trial run. When an operator
-   * retries the event, that SMT could drop it as a duplicate.
+   * <p>Suppose that an event has caused an earlier task to fail. To diagnose the failure, that task
+   * may have given the event a <i>trial run</i>, also called a probe. A trial run passes the event
+   * through a copy of the SMTs without sending it. An SMT that removes duplicates may have recorded
+   * the event as seen during the trial run. When an operator retries the event, that SMT could drop
+   * it as a duplicate.
    *
-   * <p>This method therefore reports the page's retried events to {@code Delivery}, which supervises the task's
-   * sending. If an SMT drops a reported event, the task parks the event, so that the event is not
-   * lost.
+   * <p>This method therefore reports the page's retried events to {@code Delivery}, which
+   * supervises the task's sending. If an SMT drops a reported event, the task parks the event, so
+   * that the event is not lost.
    */
   private void noteRetried(List<Sent> page) throws SQLException {
     if (page.isEmpty() || !parking.delivery.hasForeignSmts()) {
@@ -183,7 +194,10 @@ final class Release {
       }
       parking.report(id, topic, hold);
     }
-    // The outbox's status shows an unavailable partition only if at least one row has "unavailable partition" as its stored reason for waiting. An event that was merely queued behind another event has no stored reason. If queued events turn out to wait for an unavailable partition, store that reason in one of their rows per topic, so that the status can show it.
+    // The outbox's status shows an unavailable partition only if at least one row has "unavailable
+    // partition" as its stored reason for waiting. An event that was merely queued behind another
+    // event has no stored reason. If queued events turn out to wait for an unavailable partition,
+    // store that reason in one of their rows per topic, so that the status can show it.
     boolean explainsTopic = hold.equals(Decision.AWAIT_PARTITION) && explainedTopics.add(topic);
     if (explainsTopic || hold.reason().state() != row.state() || !topic.equals(row.topic())) {
       updates.add(new HeldStore.Update(row.sequence(), topic, hold.reason()));
@@ -217,7 +231,8 @@ final class Release {
    * aggregate's order. If A waited for B like the other events of the topic, neither event could
    * ever be sent.
    *
-   * <p>So if an aggregate has a parked event such as B, this method does not make the aggregate's events wait with the rest of the topic.
+   * <p>So if an aggregate has a parked event such as B, this method does not make the aggregate's
+   * events wait with the rest of the topic.
    */
   private Decision decide(Triage.Event event, HeldStore.Row row) {
     return retries.hasFailedEvent(row.aggregate())
@@ -229,14 +244,17 @@ final class Release {
   void deletePage() throws SQLException {
     delete(inFlight);
     if (isRetry) {
-      // The automatic retry has succeeded. Make the table report a change, as it does after an operator's retry. The change starts a pass, which sends the events that waited behind the retried event.
+      // The automatic retry has succeeded. Make the table report a change, as it does after an
+      // operator's retry. The change starts a pass, which sends the events that waited behind the
+      // retried event.
       table.forgetChanges();
     }
     endPassIfAtLastPage();
   }
 
   /**
-   * Deletes the acknowledged events of the page in flight. Call this method when the session ends. {@code receipt} shows which records of that page Kafka has acknowledged.
+   * Deletes the acknowledged events of the page in flight. Call this method when the session ends.
+   * {@code receipt} shows which records of that page Kafka has acknowledged.
    */
   void deleteAcknowledged(Receipt receipt) throws SQLException {
     delete(inFlight.stream().filter(sent -> receipt.upTo(sent.record).isAcknowledged()).toList());

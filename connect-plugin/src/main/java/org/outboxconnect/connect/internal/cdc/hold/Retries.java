@@ -42,8 +42,11 @@ final class Retries {
 
   /**
    * Reloads the list of events that were parked because they caused a task to fail.
- *
- * <p>{@link Release} reads the whole table from time to time. Each such reading is a <i>pass</i>, and begins with a call of this method. The list changes only when the task connects to the slot, or when a parked event is retried or discarded. Each of those actions starts a pass, so one call per pass is enough.
+   *
+   * <p>{@link Release} reads the whole table from time to time. Each such reading is a <i>pass</i>,
+   * and begins with a call of this method. The list changes only when the task connects to the
+   * slot, or when a parked event is retried or discarded. Each of those actions starts a pass, so
+   * one call per pass is enough.
    */
   void reload() throws SQLException {
     if (!store.canRetry()) {
@@ -60,7 +63,11 @@ final class Retries {
   /**
    * Whether the aggregate has an event that was parked because it caused a task to fail.
    *
-   * <p>Suppose that B is such an event, and that all events of B's topic have to wait until B is delivered. B may itself have to wait for A, an earlier event of the same aggregate. If A waited for B like the rest of the topic, neither event could ever be sent. If this method returns true, {@link Release} therefore does not make the aggregate's events wait with the rest of the topic.
+   * <p>Suppose that B is such an event, and that all events of B's topic have to wait until B is
+   * delivered. B may itself have to wait for A, an earlier event of the same aggregate. If A waited
+   * for B like the rest of the topic, neither event could ever be sent. If this method returns
+   * true, {@link Release} therefore does not make the aggregate's events wait with the rest of the
+   * topic.
    */
   boolean hasFailedEvent(long aggregate) {
     return aggregates.contains(aggregate);
@@ -86,7 +93,8 @@ final class Retries {
   }
 
   /**
-   * Reads a parked event for a retry. The result is empty if the event could not be sent even if the SMTs and converters accepted it, for example because its topic is missing.
+   * Reads a parked event for a retry. The result is empty if the event could not be sent even if
+   * the SMTs and converters accepted it, for example because its topic is missing.
    */
   private Optional<Release.Sent> read(long sequence, Position offset) throws SQLException {
     HeldStore.Row row = store.parked(sequence).orElse(null);

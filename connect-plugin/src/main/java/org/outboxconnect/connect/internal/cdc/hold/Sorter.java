@@ -17,7 +17,9 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
 /**
  * Divides a batch of records into those that can be sent and those that have to wait. It stores the
- * waiting events in {@code outbox_held}, the table of held events. After a restart, the slot can redeliver an event that an operator has already discarded. This class omits such an event from the batch.
+ * waiting events in {@code outbox_held}, the table of held events. After a restart, the slot can
+ * redeliver an event that an operator has already discarded. This class omits such an event from
+ * the batch.
  *
  * <p>An event is <i>in flight</i> if it has been sent, but Kafka has not yet acknowledged it.
  * Storing one event while another is in flight can put the table in the wrong order. Suppose that
@@ -101,7 +103,13 @@ final class Sorter {
     for (; next < records.size(); next++) {
       SourceRecord record = records.get(next);
       Triage.Event event = events.get(next);
-      // Omit a discarded event here only if its aggregate has no held events. The reason is that an operator can also correct a held event. The original version then counts as discarded, so that it is never published, while the corrected version stays in the table. When the slot redelivers the original, the corrected version must move to the end of the table, like any redelivered event. If the aggregate has held events, one of them may be such a corrected version. The next branch then passes the discarded event to HeldStore.append, which moves the corrected version if there is one, and otherwise omits the event.
+      // Omit a discarded event here only if its aggregate has no held events. The reason is that an
+      // operator can also correct a held event. The original version then counts as discarded, so
+      // that it is never published, while the corrected version stays in the table. When the slot
+      // redelivers the original, the corrected version must move to the end of the table, like any
+      // redelivered event. If the aggregate has held events, one of them may be such a corrected
+      // version. The next branch then passes the discarded event to HeldStore.append, which moves
+      // the corrected version if there is one, and otherwise omits the event.
       if (event != null
           && isDiscarded(event, discards)
           && !heldAggregates.containsKey(event.aggregateHash())) {
@@ -161,7 +169,9 @@ final class Sorter {
   }
 
   /**
-   * Parks an event that has caused the task to fail. The event comes from the slot's stream or is a fallback row, and was not sent from the table of held events. This method therefore adds the event to that table before it marks the event as parked.
+   * Parks an event that has caused the task to fail. The event comes from the slot's stream or is a
+   * fallback row, and was not sent from the table of held events. This method therefore adds the
+   * event to that table before it marks the event as parked.
    */
   void park(Triage.Event event, Culprit culprit) throws SQLException {
     HeldStore.NewRow row = rowOf(event, Decision.QUEUE);

@@ -51,8 +51,8 @@ public final class Triage {
   record Event(SourceRecord record, SourceRecord change, @Nullable CapturedRow row) {
 
     /**
-     * Hashes the aggregate's type and ID, with FNV-1a followed by a step that mixes the bits. The hash is stored in the database, so the
-     * algorithm must never change.
+     * Hashes the aggregate's type and ID, with FNV-1a followed by a step that mixes the bits. The
+     * hash is stored in the database, so the algorithm must never change.
      */
     long aggregateHash() {
       long hash = 0xcbf29ce484222325L;
@@ -171,7 +171,9 @@ public final class Triage {
    * Decides like {@link #decide}, but does not hold an event merely because its topic is in {@link
    * #parkedTopics}.
    *
-   * <p>Suppose that the events of a topic wait until the parked event B is delivered. If that rule also applied to B, or to an earlier event of B's aggregate, B could never be sent, and the topic would wait forever. Use this method for any event that may be B or such an earlier event.
+   * <p>Suppose that the events of a topic wait until the parked event B is delivered. If that rule
+   * also applied to B, or to an earlier event of B's aggregate, B could never be sent, and the
+   * topic would wait forever. Use this method for any event that may be B or such an earlier event.
    */
   Decision decideDespiteHeldTopic(Event event) {
     if (event.row == null) {

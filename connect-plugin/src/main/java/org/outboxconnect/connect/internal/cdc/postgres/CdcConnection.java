@@ -37,7 +37,9 @@ public final class CdcConnection implements AutoCloseable {
           .with("TimeZone", "UTC");
 
   /**
-   * Finds the installations, which are the schemas in which the outbox migrations ran. The query recognizes such a schema by its function {@code outbox_cdc_check}. It also checks that function's owner, because any role could create a function with this name.
+   * Finds the installations, which are the schemas in which the outbox migrations ran. The query
+   * recognizes such a schema by its function {@code outbox_cdc_check}. It also checks that
+   * function's owner, because any role could create a function with this name.
    */
   private static final String INSTALLATIONS =
       """
@@ -50,7 +52,8 @@ public final class CdcConnection implements AutoCloseable {
           .formatted(Installations.CONTAIN_FUNCTION);
 
   /**
-   * A callback that runs database statements. Methods such as {@link #inTurn} take such a callback, and run it under a specific timeout.
+   * A callback that runs database statements. Methods such as {@link #inTurn} take such a callback,
+   * and run it under a specific timeout.
    */
   public interface Work<T> {
     T run() throws SQLException;

@@ -77,7 +77,9 @@ public final class DatabaseCheck {
     if (server.equals("standby")) {
       throw new SQLException("The server is a standby, but the relay needs the primary", "25006");
     } else if (server.equals("role")) {
-      // The connector's role lacks the attribute REPLICATION. It may still be allowed to replicate, because managed database services grant that privilege through membership in another role. So test the privilege by opening a replication connection.
+      // The connector's role lacks the attribute REPLICATION. It may still be allowed to replicate,
+      // because managed database services grant that privilege through membership in another role.
+      // So test the privilege by opening a replication connection.
       CdcConnection.tryReplication(config);
     }
     DatabaseCheck findings = new DatabaseCheck();
@@ -119,7 +121,10 @@ public final class DatabaseCheck {
   }
 
   /**
-   * Creates the problem that reports an outbox schema as too old to store parked events. A task that finds this problem at its start uses {@code on.violation=fail} instead of {@code park}. Only a task with {@code park} sends held events, but the change is safe because such an old schema cannot contain any held events.
+   * Creates the problem that reports an outbox schema as too old to store parked events. A task
+   * that finds this problem at its start uses {@code on.violation=fail} instead of {@code park}.
+   * Only a task with {@code park} sends held events, but the change is safe because such an old
+   * schema cannot contain any held events.
    */
   public static Problem tooOldToPark(String policyKey) {
     return new Problem(
@@ -170,8 +175,11 @@ public final class DatabaseCheck {
   }
 
   /**
-   * Finds the settings that conflict with the database's current state. For example, someone may deploy an outdated configuration file that turns parking off while some of the slot's events are held. Those events would stay unsent, because only a connector with parking sends held events. This check runs only when Kafka Connect
-   * validates a configuration. A task does not run it, so that the task can always restart.
+   * Finds the settings that conflict with the database's current state. For example, someone may
+   * deploy an outdated configuration file that turns parking off while some of the slot's events
+   * are held. Those events would stay unsent, because only a connector with parking sends held
+   * events. This check runs only when Kafka Connect validates a configuration. A task does not run
+   * it, so that the task can always restart.
    */
   public List<Problem> harmfulChanges(CdcConnection database, CdcConfig config)
       throws SQLException {

@@ -17,7 +17,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Answers from PostgreSQL's catalog which tables are outboxes, and what their columns are. A change
- * from the slot identifies its table only by name. An outbox may have been renamed, replaced or dropped since the change was written, so the catalog may have no outbox of that name even though the change is an event. If the changed row has the columns of an event, its table therefore counts as an outbox unless the catalog proves otherwise.
+ * from the slot identifies its table only by name. An outbox may have been renamed, replaced or
+ * dropped since the change was written, so the catalog may have no outbox of that name even though
+ * the change is an event. If the changed row has the columns of an event, its table therefore
+ * counts as an outbox unless the catalog proves otherwise.
  */
 final class PostgresCatalog implements Catalog {
 
@@ -130,7 +133,12 @@ final class PostgresCatalog implements Catalog {
   /**
    * Tests whether the table is only a copy of an outbox, such as a backup or an archive.
    *
-   * <p>{@code transactionId} identifies the transaction that has inserted into the table. The slot can stream that transaction before other sessions see its catalog changes. For example, on a server with a synchronous standby, those changes become visible only when the standby has confirmed the commit. This method therefore waits briefly for the transaction to finish committing before it trusts the catalog. If the wait times out, the table does not count as a copy.
+   * <p>{@code transactionId} identifies the transaction that has inserted into the table. The slot
+   * can stream that transaction before other sessions see its catalog changes. For example, on a
+   * server with a synchronous standby, those changes become visible only when the standby has
+   * confirmed the commit. This method therefore waits briefly for the transaction to finish
+   * committing before it trusts the catalog. If the wait times out, the table does not count as a
+   * copy.
    */
   @Override
   public boolean isCopy(String schema, String table, long transactionId)

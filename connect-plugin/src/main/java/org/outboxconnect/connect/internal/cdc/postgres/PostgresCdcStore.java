@@ -49,7 +49,8 @@ public final class PostgresCdcStore implements CdcStore {
       """;
 
   /**
-   * Starts reading the slot. Depending on the connector's configuration, the slot is read either by Debezium or by the direct reader, which decodes the WAL without Debezium.
+   * Starts reading the slot. Depending on the connector's configuration, the slot is read either by
+   * Debezium or by the direct reader, which decodes the WAL without Debezium.
    */
   public interface Reader {
     ChangeStream start(CdcConnection database, Catalog catalog, Position.Origin origin)

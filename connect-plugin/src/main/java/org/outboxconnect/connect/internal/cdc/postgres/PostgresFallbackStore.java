@@ -37,12 +37,18 @@ final class PostgresFallbackStore implements FallbackStore {
   private static final int FLAGS_PER_QUERY = 512;
 
   /**
-   * Reads the current {@link Moment}, and tests whether there may be flags. A moment consists of the WAL's insert position (an LSN), the server's time and a hash of the publication's tables. The result has no row if the slot is inactive. {@link #observe} replaces {@code %s} with the test for flags.
+   * Reads the current {@link Moment}, and tests whether there may be flags. A moment consists of
+   * the WAL's insert position (an LSN), the server's time and a hash of the publication's tables.
+   * The result has no row if the slot is inactive. {@link #observe} replaces {@code %s} with the
+   * test for flags.
    *
    * <p>The test must see every flag that was committed before the returned LSN. The subquery in
    * {@code FROM} therefore reads the LSN first, and the test runs afterwards.
    *
-   * <p>The test must not use the statement's snapshot. PostgreSQL takes that snapshot before the LSN is read, so the snapshot lacks a flag that is committed in between. For that reason, the test either reads the size of {@code outbox_fallback} on disk, or calls a volatile function, which takes a new snapshot.
+   * <p>The test must not use the statement's snapshot. PostgreSQL takes that snapshot before the
+   * LSN is read, so the snapshot lacks a flag that is committed in between. For that reason, the
+   * test either reads the size of {@code outbox_fallback} on disk, or calls a volatile function,
+   * which takes a new snapshot.
    */
   private static final String OBSERVE =
       """
@@ -73,7 +79,8 @@ final class PostgresFallbackStore implements FallbackStore {
 
   /**
    * Reads the unpublished rows with the given IDs, with one lookup per ID. {@code OFFSET 0} forces
-   * that plan. Otherwise, PostgreSQL would read the whole index of the unpublished rows if the table has no planner statistics.
+   * that plan. Otherwise, PostgreSQL would read the whole index of the unpublished rows if the
+   * table has no planner statistics.
    */
   private static final String UNPUBLISHED_ROWS =
       """

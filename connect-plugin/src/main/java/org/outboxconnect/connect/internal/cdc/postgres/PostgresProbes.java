@@ -27,7 +27,11 @@ import org.slf4j.LoggerFactory;
  * Checks that the rows of each outbox still arrive through the slot. Heartbeats cannot show that,
  * because they are inserted into a different table.
  *
- * <p>The check runs in rounds. Each round begins by sampling the sequence of each outbox's column {@code position}. The growth of that sequence since the previous round shows how many rows may have been inserted. The round ends when the relay reads, from the slot, a heartbeat that was written after those samples. By then, all rows that were committed before the samples should have arrived.
+ * <p>The check runs in rounds. Each round begins by sampling the sequence of each outbox's column
+ * {@code position}. The growth of that sequence since the previous round shows how many rows may
+ * have been inserted. The round ends when the relay reads, from the slot, a heartbeat that was
+ * written after those samples. By then, all rows that were committed before the samples should have
+ * arrived.
  *
  * <p>At the end of a round, two situations call for evidence that the slot still delivers an
  * outbox's rows. In the first, the outbox's sequence has advanced by more than the number of rows
@@ -35,7 +39,8 @@ import org.slf4j.LoggerFactory;
  * mark the outbox's retained rows as published. Housekeeping marks those rows only after the relay
  * has read a later row of the same outbox.
  *
- * <p>In both situations, it is enough evidence if a newer row of the same outbox arrives through the slot. If no such row arrives, the relay inserts a test row, the <i>probe</i>, into the
+ * <p>In both situations, it is enough evidence if a newer row of the same outbox arrives through
+ * the slot. If no such row arrives, the relay inserts a test row, the <i>probe</i>, into the
  * outbox. A probe that has not arrived by the end of the next round counts as lost. The relay then
  * reports a possible gap, and writers store fallback rows until a probe arrives.
  *
@@ -60,7 +65,8 @@ final class PostgresProbes implements Probes {
   /**
    * The state of one outbox at the beginning of a round.
    *
-   * @param dueLsn the LSN from which evidence is needed. The outbox gets a probe unless the slot has delivered one of the outbox's rows at or after this LSN
+   * @param dueLsn the LSN from which evidence is needed. The outbox gets a probe unless the slot
+   *     has delivered one of the outbox's rows at or after this LSN
    */
   private record Sample(long oid, String table, long lastPosition, long dueLsn, Reads reads) {}
 

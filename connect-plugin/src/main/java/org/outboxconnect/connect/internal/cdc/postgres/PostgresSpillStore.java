@@ -16,7 +16,9 @@ import org.outboxconnect.connect.internal.cdc.store.Findings;
 import org.outboxconnect.connect.internal.cdc.store.SpillStore;
 
 /**
- * Reads and deletes the changes that {@code outboxctl spill} has moved out of a slot. Each spilled change is a row of {@code outbox_held}. The row's column {@code place} holds the change's sequence number, which is negative for a spilled change.
+ * Reads and deletes the changes that {@code outboxctl spill} has moved out of a slot. Each spilled
+ * change is a row of {@code outbox_held}. The row's column {@code place} holds the change's
+ * sequence number, which is negative for a spilled change.
  */
 record PostgresSpillStore(CdcConnection database, String slot, String session, State state)
     implements SpillStore {
@@ -35,9 +37,11 @@ record PostgresSpillStore(CdcConnection database, String slot, String session, S
       """;
 
   /**
-   * Records in the database whether {@code outboxctl spill} may be used on the slot, and returns access to the slot's spilled changes.
- *
- * <p>An <i>installation</i> is a schema in which the outbox migrations ran. A slot that serves several installations must not be spilled, and this method records that in each of them.
+   * Records in the database whether {@code outboxctl spill} may be used on the slot, and returns
+   * access to the slot's spilled changes.
+   *
+   * <p>An <i>installation</i> is a schema in which the outbox migrations ran. A slot that serves
+   * several installations must not be spilled, and this method records that in each of them.
    *
    * @param session the ID of a {@code Session}, which is one connection to the slot. Only one
    *     session at a time may read the spilled changes, and this call makes the given session that
@@ -84,7 +88,9 @@ record PostgresSpillStore(CdcConnection database, String slot, String session, S
 
   /**
    * Returns why the slot cannot be spilled, or an empty string. Spilled changes are always decoded
-   * by the connector's own decoder, even if Debezium reads the slot. Some connector settings would make that decoder produce other records than Debezium does. The slot of a connector with such a setting cannot be spilled.
+   * by the connector's own decoder, even if Debezium reads the slot. Some connector settings would
+   * make that decoder produce other records than Debezium does. The slot of a connector with such a
+   * setting cannot be spilled.
    */
   private static String obstacleOf(CdcConfig config, CdcConnection database) throws SQLException {
     for (String key : List.of("converters", "post.processors")) {

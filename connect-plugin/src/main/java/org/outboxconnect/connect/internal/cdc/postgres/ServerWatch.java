@@ -13,7 +13,12 @@ import org.outboxconnect.contract.internal.Daemons;
 /**
  * Closes the task's replication stream when the PostgreSQL server shuts down.
  *
- * <p>A shutdown ends ordinary connections at once, but then waits for each replication stream until its client has either confirmed all WAL or disconnected. While the connector is paused or Kafka is unavailable, Connect does not poll the task. The task then neither reads nor confirms WAL, so its open stream would block the shutdown. To notice a shutdown, this class queries the slot every 5 seconds, on its own thread and over an ordinary connection. If the query fails, this class closes the stream.
+ * <p>A shutdown ends ordinary connections at once, but then waits for each replication stream until
+ * its client has either confirmed all WAL or disconnected. While the connector is paused or Kafka
+ * is unavailable, Connect does not poll the task. The task then neither reads nor confirms WAL, so
+ * its open stream would block the shutdown. To notice a shutdown, this class queries the slot every
+ * 5 seconds, on its own thread and over an ordinary connection. If the query fails, this class
+ * closes the stream.
  *
  * <p>This class also closes a stream that the server has terminated after {@code
  * wal_sender_timeout}. The query then shows that the slot has become inactive. The code that reads
@@ -46,7 +51,8 @@ final class ServerWatch implements AutoCloseable {
   /**
    * Starts watching.
    *
-   * @param hasConnected reports whether the task's stream is known to have connected to the slot. Once the stream has connected, an inactive slot counts as a failure.
+   * @param hasConnected reports whether the task's stream is known to have connected to the slot.
+   *     Once the stream has connected, an inactive slot counts as a failure.
    */
   void start(CdcConnection database, BooleanSupplier hasConnected, Runnable closeStream) {
     var unused =

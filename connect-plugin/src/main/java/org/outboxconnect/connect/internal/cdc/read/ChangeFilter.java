@@ -34,7 +34,9 @@ import org.outboxconnect.smt.internal.wal.MessageRow;
  * <p>Every slot receives every logical decoding message of the database, so this class has to
  * select the messages that belong to this connector. A message's prefix names its outbox. For each
  * prefix, the database supplies a <i>deadline</i>, which is the latest commit time at which a
- * message still counts as an event for this connector. For this connector's own outbox, the deadline is infinite while {@code outbox_registry} says that the relay reads messages. For another relay's outbox, the deadline is negative infinity, so no message counts.
+ * message still counts as an event for this connector. For this connector's own outbox, the
+ * deadline is infinite while {@code outbox_registry} says that the relay reads messages. For
+ * another relay's outbox, the deadline is negative infinity, so no message counts.
  */
 final class ChangeFilter {
 
@@ -52,7 +54,10 @@ final class ChangeFilter {
    * change's value, which stays the same until the table's definition changes.
    *
    * @param envelope the Connect schema of the value in the records that the SMTs get
-   * @param copyIn the ID of the transaction in which the table was found to be merely a copy of an outbox, such as a backup or an archive; 0 if the table is not a copy. A copy can become an outbox while its Connect schema stays the same, so a copy is classified again in each transaction
+   * @param copyIn the ID of the transaction in which the table was found to be merely a copy of an
+   *     outbox, such as a backup or an archive; 0 if the table is not a copy. A copy can become an
+   *     outbox while its Connect schema stays the same, so a copy is classified again in each
+   *     transaction
    */
   private record Verdict(Kind kind, Schema envelope, long copyIn) {}
 
@@ -60,7 +65,10 @@ final class ChangeFilter {
    * The cached deadline for the logical decoding messages with one prefix.
    *
    * @param untilMicros the deadline. A message that was committed later is not delivered
-   * @param knownAtLsn an LSN that the server had reached before the deadline was read. The cached deadline is up to date for the messages before this LSN, but may have been extended for later messages. So before a message at or after this LSN is dropped as too late, the deadline is read again
+   * @param knownAtLsn an LSN that the server had reached before the deadline was read. The cached
+   *     deadline is up to date for the messages before this LSN, but may have been extended for
+   *     later messages. So before a message at or after this LSN is dropped as too late, the
+   *     deadline is read again
    */
   private record MessageWindow(double untilMicros, long knownAtLsn) {}
 
@@ -86,7 +94,9 @@ final class ChangeFilter {
   /**
    * Classifies a change.
    *
-   * @param outboxes the registered outboxes. Their rows count as events even if a column is missing. The SMT {@code OutboxGuard} then rejects the incomplete row, which would otherwise be silently ignored
+   * @param outboxes the registered outboxes. Their rows count as events even if a column is
+   *     missing. The SMT {@code OutboxGuard} then rejects the incomplete row, which would otherwise
+   *     be silently ignored
    */
   Kind kindOf(SourceRecord record, Position position, Set<String> outboxes)
       throws SQLException, InterruptedException {
@@ -171,7 +181,11 @@ final class ChangeFilter {
 
   private double messagesUntil(String prefix) throws SQLException {
     double until = catalog.messagesUntilMicros(prefix);
-    // A connector that has the SMT OutboxMessage, which turns messages into rows, accepts messages regardless of their commit time. That includes a message whose prefix names no table; the SMT OutboxGuard decides what happens to such a message. The only exception is a prefix that names another relay's table. Its deadline is negative and stays in force, so this connector never delivers those messages.
+    // A connector that has the SMT OutboxMessage, which turns messages into rows, accepts messages
+    // regardless of their commit time. That includes a message whose prefix names no table; the SMT
+    // OutboxGuard decides what happens to such a message. The only exception is a prefix that names
+    // another relay's table. Its deadline is negative and stays in force, so this connector never
+    // delivers those messages.
     return chainReadsMessages && until >= 0 ? Double.POSITIVE_INFINITY : until;
   }
 }

@@ -31,8 +31,10 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  * row has to be sent first, so that the events of its aggregate stay in order.
  *
  * <p>This class finds the due rows by querying the flags, but it does not need a query for each
- * change. Suppose that event A is committed as a fallback row. Afterwards, event B of the same aggregate is written, and comes through the slot. A query that starts after B was written also starts after A's commit, and therefore sees A's flag. So one query is enough for all changes that are in the slot
- * when the query starts.
+ * change. Suppose that event A is committed as a fallback row. Afterwards, event B of the same
+ * aggregate is written, and comes through the slot. A query that starts after B was written also
+ * starts after A's commit, and therefore sees A's flag. So one query is enough for all changes that
+ * are in the slot when the query starts.
  */
 public final class FallbackRows {
 
@@ -90,7 +92,8 @@ public final class FallbackRows {
   }
 
   /**
-   * The moment of the last query for flags. If {@link #areDueBefore} has returned false for a change, that change was written before this moment.
+   * The moment of the last query for flags. If {@link #areDueBefore} has returned false for a
+   * change, that change was written before this moment.
    */
   Moment queriedAt() {
     return queriedAt;
@@ -133,12 +136,15 @@ public final class FallbackRows {
     Map<Flag, SourceRecord> rows = store.read(table, due, position);
     inFlight.addAll(rows.keySet());
     if (sent.size() > MAX_REMEMBERED) {
-      // The map "sent" only lets deduplicate recognize the rows that were sent from the table, so clearing it is safe. At worst, a row is sent again when its insert arrives through the slot.
+      // The map "sent" only lets deduplicate recognize the rows that were sent from the table, so
+      // clearing it is safe. At worst, a row is sent again when its insert arrives through the
+      // slot.
       sent.clear();
     }
     rows.keySet().forEach(flag -> sent.put(flag.id(), flag));
     sentCommittedBefore = queriedAt.lsn();
-    // Delete the flags for which no unpublished row was found. Since such a row was flagged, it has been sent through the slot by outbox_resend, published by a polling relay, or deleted.
+    // Delete the flags for which no unpublished row was found. Since such a row was flagged, it has
+    // been sent through the slot by outbox_resend, published by a polling relay, or deleted.
     store.delete(due.stream().filter(flag -> !rows.containsKey(flag)).toList());
     return due.stream()
         .filter(rows::containsKey)
@@ -151,7 +157,9 @@ public final class FallbackRows {
    * row also arrives through the slot if the row's transaction committed after the slot was
    * created.
    *
-   * @return null if the event was already sent from the table, and otherwise the event. If the event is a fallback row that has not been sent yet, the returned record carries the row's flag, so that the flag is deleted after the delivery.
+   * @return null if the event was already sent from the table, and otherwise the event. If the
+   *     event is a fallback row that has not been sent yet, the returned record carries the row's
+   *     flag, so that the flag is deleted after the delivery.
    */
   @Nullable SourceRecord deduplicate(SourceRecord event, Position position) {
     if (position.commitLsn() > sentCommittedBefore) {

@@ -42,7 +42,8 @@ public final class Merge {
   private final Deque<SourceRecord> changes = new ArrayDeque<>();
 
   /**
-   * The position of the last record that was created from a change of the slot. A fallback row has no position in the slot, so its record uses this position as its offset.
+   * The position of the last record that was created from a change of the slot. A fallback row has
+   * no position in the slot, so its record uses this position as its offset.
    */
   private Position previous;
 
@@ -93,9 +94,14 @@ public final class Merge {
   }
 
   /**
-   * Passes a {@link Receipt} to the stream of changes. A receipt shows whether Kafka has acknowledged a batch of records and the events before that batch. Before you call this method, every record that {@link #next} has returned must either be covered by the receipt or be stored as a held event.
- *
- * <p>The stream assumes that a receipt applies to all changes of the stream's last poll. However, {@link #next} may have returned only some of those changes so far. While the others are still waiting, this method therefore does not pass the receipt on.
+   * Passes a {@link Receipt} to the stream of changes. A receipt shows whether Kafka has
+   * acknowledged a batch of records and the events before that batch. Before you call this method,
+   * every record that {@link #next} has returned must either be covered by the receipt or be stored
+   * as a held event.
+   *
+   * <p>The stream assumes that a receipt applies to all changes of the stream's last poll. However,
+   * {@link #next} may have returned only some of those changes so far. While the others are still
+   * waiting, this method therefore does not pass the receipt on.
    */
   public void sent(Receipt receipt) {
     if (changes.isEmpty()) {
@@ -104,9 +110,13 @@ public final class Merge {
   }
 
   /**
-   * Returns the position of the last record that was created from a change of the slot. The caller uses this position as the offset of a record that has no position of its own, such as a held event that is sent later.
- *
- * <p>Once Connect has committed that offset, a restarted task assumes that the relay has dealt with all changes up to the position. Use the position only when every record that {@link #next} has returned has been passed on for sending or stored as a held event.
+   * Returns the position of the last record that was created from a change of the slot. The caller
+   * uses this position as the offset of a record that has no position of its own, such as a held
+   * event that is sent later.
+   *
+   * <p>Once Connect has committed that offset, a restarted task assumes that the relay has dealt
+   * with all changes up to the position. Use the position only when every record that {@link #next}
+   * has returned has been passed on for sending or stored as a held event.
    */
   public Position previous() {
     return previous;

@@ -8,7 +8,10 @@ import org.outboxconnect.connect.internal.cdc.change.Flag;
 import org.outboxconnect.connect.internal.delivery.Receipt;
 
 /**
- * Remembers which fallback rows a task has processed, until those rows and their flags can be deleted. A <i>flag</i> is the entry in the table {@code outbox_fallback} that marks an outbox row as a fallback row. To process a row, the task either sends the row's event to Kafka, or stores the event in {@code outbox_held} as a held event, to be sent later.
+ * Remembers which fallback rows a task has processed, until those rows and their flags can be
+ * deleted. A <i>flag</i> is the entry in the table {@code outbox_fallback} that marks an outbox row
+ * as a fallback row. To process a row, the task either sends the row's event to Kafka, or stores
+ * the event in {@code outbox_held} as a held event, to be sent later.
  *
  * <p>A {@code Session} is one connection to the slot. Kafka's acknowledgment of an event can arrive
  * after the session has failed, so this object is kept from one session to the next.

@@ -25,9 +25,16 @@ public final class SpillTable {
   }
 
   /**
-   * Returns the position up to which changes have already been delivered and can be skipped. This method does the same job as {@link Slot#resume}, but considers the spilled changes as well as the slot.
+   * Returns the position up to which changes have already been delivered and can be skipped. This
+   * method does the same job as {@link Slot#resume}, but considers the spilled changes as well as
+   * the slot.
    *
-   * <p>Normally, this method just returns the result of {@link Slot#resume} for {@code stored}. But if {@code stored} is {@linkplain #isOffsetStale stale}, the spilled changes may not have been sent. This method then checks whether {@code sent}, or else {@code stored}, lies in a spilled transaction. If so, the spilled changes before that transaction have been delivered, so this method deletes them and returns that position. If not, it returns {@link Position#NONE}, so that nothing is skipped.
+   * <p>Normally, this method just returns the result of {@link Slot#resume} for {@code stored}. But
+   * if {@code stored} is {@linkplain #isOffsetStale stale}, the spilled changes may not have been
+   * sent. This method then checks whether {@code sent}, or else {@code stored}, lies in a spilled
+   * transaction. If so, the spilled changes before that transaction have been delivered, so this
+   * method deletes them and returns that position. If not, it returns {@link Position#NONE}, so
+   * that nothing is skipped.
    *
    * @param sent the position of the last record that this task has sent and Kafka has acknowledged
    */
@@ -42,14 +49,21 @@ public final class SpillTable {
       return stored;
     }
     // Nothing proves that the spilled changes were sent, even if the stale offset points at a later
-    // change in the slot. The spilled changes must therefore be read again. The later changes in the slot must be read again too, or held events could be reordered. When the relay reads an event that it already holds, it moves that event to the end of the held events. Suppose that event A is spilled, that the later event B is in the slot, and that the relay already holds both. If only A were read again, A would end up behind B.
+    // change in the slot. The spilled changes must therefore be read again. The later changes in
+    // the slot must be read again too, or held events could be reordered. When the relay reads an
+    // event that it already holds, it moves that event to the end of the held events. Suppose that
+    // event A is spilled, that the later event B is in the slot, and that the relay already holds
+    // both. If only A were read again, A would end up behind B.
     return Position.NONE;
   }
 
   /**
-   * Whether the offset that Connect has stored is <i>stale</i>. A stale offset does not prove that the spilled changes were sent.
- *
- * <p>Suppose that a session begins while spilled changes are waiting, and that Connect's stored offset is X. The database then records X as stale. X remains stale in later sessions, until Connect stores a different offset.
+   * Whether the offset that Connect has stored is <i>stale</i>. A stale offset does not prove that
+   * the spilled changes were sent.
+   *
+   * <p>Suppose that a session begins while spilled changes are waiting, and that Connect's stored
+   * offset is X. The database then records X as stale. X remains stale in later sessions, until
+   * Connect stores a different offset.
    */
   public boolean isOffsetStale() {
     return store.state().isOffsetStale();

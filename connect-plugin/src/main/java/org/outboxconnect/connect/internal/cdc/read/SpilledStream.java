@@ -19,20 +19,27 @@ import org.outboxconnect.connect.internal.delivery.Receipt;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * A stream that returns the spilled changes first, and then the changes in the slot. The spilled changes are those that {@code outboxctl spill} has moved out of the slot into a table. Because all changes come from one stream, the spilled changes are filtered, merged with fallback rows and parked like
- * all other changes.
+ * A stream that returns the spilled changes first, and then the changes in the slot. The spilled
+ * changes are those that {@code outboxctl spill} has moved out of the slot into a table. Because
+ * all changes come from one stream, the spilled changes are filtered, merged with fallback rows and
+ * parked like all other changes.
  *
  * <p>The stream works in three steps:
  *
  * <ol>
- *   <li>It waits for the first changes from the slot, and keeps them for step 3. Their arrival proves that the relay is using the slot. Only one process can use a slot at a time, so {@code outboxctl spill} cannot add any more changes to the table.
+ *   <li>It waits for the first changes from the slot, and keeps them for step 3. Their arrival
+ *       proves that the relay is using the slot. Only one process can use a slot at a time, so
+ *       {@code outboxctl spill} cannot add any more changes to the table.
  *   <li>It returns the spilled changes in pages. It deletes a page from the table when the page's
  *       {@link Receipt} shows that Kafka has acknowledged it.
  *   <li>Once the last spilled change has been deleted, it returns the slot's changes.
  * </ol>
  *
  * <p>Step 3 waits for the deletion in order to preserve the order of events. Suppose that A is a
- * spilled change, and that B is a later change from the slot. Without the wait, the task could send both, and then reconnect before it has deleted A. The task could then read A from the table and send it again, without repeating B. Kafka would then have A, B, A, so the older change would come last.
+ * spilled change, and that B is a later change from the slot. Without the wait, the task could send
+ * both, and then reconnect before it has deleted A. The task could then read A from the table and
+ * send it again, without repeating B. Kafka would then have A, B, A, so the older change would come
+ * last.
  */
 public final class SpilledStream implements ChangeStream {
 

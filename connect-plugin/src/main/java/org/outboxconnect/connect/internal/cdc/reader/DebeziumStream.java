@@ -32,7 +32,8 @@ import org.slf4j.LoggerFactory;
  * Reads the slot by running an instance of Debezium's source task. The task starts when this stream
  * is created, and stops when this stream is closed.
  *
- * <p>This class loads Debezium's classes by name. The plugin thus works with whichever Debezium version is in its plugin folder, and Connect can load the plugin even if Debezium is missing.
+ * <p>This class loads Debezium's classes by name. The plugin thus works with whichever Debezium
+ * version is in its plugin folder, and Connect can load the plugin even if Debezium is missing.
  */
 public final class DebeziumStream implements ChangeStream {
 
@@ -53,7 +54,9 @@ public final class DebeziumStream implements ChangeStream {
   private final Position.Origin origin;
 
   /**
-   * The source partition of all records. Debezium creates a separate map with the same content for each record, and Connect would have to compare those maps by content. {@link #poll} avoids that work by giving all records this one map.
+   * The source partition of all records. Debezium creates a separate map with the same content for
+   * each record, and Connect would have to compare those maps by content. {@link #poll} avoids that
+   * work by giving all records this one map.
    */
   private final Map<String, String> partition;
 
@@ -140,7 +143,8 @@ public final class DebeziumStream implements ChangeStream {
   }
 
   /**
-   * Wraps the context so that it returns the given offset reader. The wrapper is a dynamic proxy, because the interface {@link SourceTaskContext} differs between Connect versions.
+   * Wraps the context so that it returns the given offset reader. The wrapper is a dynamic proxy,
+   * because the interface {@link SourceTaskContext} differs between Connect versions.
    */
   private static SourceTaskContext withReader(SourceTaskContext context, Reader reader) {
     return (SourceTaskContext)

@@ -137,8 +137,11 @@ public final class DirectStream implements ChangeStream {
 
   /**
    * Makes a call to the JDBC driver, and aborts the connection if the call takes too long.
- *
- * <p>Status updates use this method, but reads do not. It nevertheless protects reads too. Suppose that a read is stuck in the middle of a message. That read holds the driver's lock, so the next status update blocks. This method then aborts the connection, which also ends the read.
+   *
+   * <p>Status updates use this method, but reads do not. It nevertheless protects reads too.
+   * Suppose that a read is stuck in the middle of a message. That read holds the driver's lock, so
+   * the next status update blocks. This method then aborts the connection, which also ends the
+   * read.
    */
   private <T> T watched(CdcConnection.Work<T> call) throws SQLException {
     Future<?> abort = timer.schedule(this::abort, MAX_SILENCE.toMillis(), TimeUnit.MILLISECONDS);
@@ -178,7 +181,9 @@ public final class DirectStream implements ChangeStream {
   }
 
   /**
-   * Reads a batch of changes. The batch ends when it is full, or when it has a record and the socket has no more data. While the batch is empty, this method waits for data, for up to {@link CdcConfig#idleWait}.
+   * Reads a batch of changes. The batch ends when it is full, or when it has a record and the
+   * socket has no more data. While the batch is empty, this method waits for data, for up to {@link
+   * CdcConfig#idleWait}.
    */
   @Override
   public List<SourceRecord> poll() throws SQLException, InterruptedException {
@@ -207,7 +212,9 @@ public final class DirectStream implements ChangeStream {
     ByteBuffer message = stream.readPending();
     SQLException failure = failedStatus;
     if (message == null && failure != null) {
-      // Report the failed status update. The user may have configured a socket factory other than PeekingSocketFactory. A read then cannot tell a closed connection from an idle one, so the failed update is the only sign that the connection is lost.
+      // Report the failed status update. The user may have configured a socket factory other than
+      // PeekingSocketFactory. A read then cannot tell a closed connection from an idle one, so the
+      // failed update is the only sign that the connection is lost.
       throw failure;
     }
     return message == null && pace.pauseIfBusy() ? stream.readPending() : message;

@@ -11,7 +11,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides whether a task uses the fast path. The <i>fast path</i> consists of the classes of the
- * package {@code fast}, which speed Debezium up by using Debezium's internals. Those internals can differ in any version of Debezium other than the tested one. This class therefore refers to the fast path's classes only by name, so that the JVM loads them only after the version has been checked.
+ * package {@code fast}, which speed Debezium up by using Debezium's internals. Those internals can
+ * differ in any version of Debezium other than the tested one. This class therefore refers to the
+ * fast path's classes only by name, so that the JVM loads them only after the version has been
+ * checked.
  */
 public final class FastPath {
 

@@ -10,9 +10,12 @@ import org.outboxconnect.connect.internal.cdc.store.Moment;
 
 /**
  * Finds the tables that have nothing to do with an outbox, so that Debezium does not load them.
- * Debezium reads the definition of every table that passes its filter. Reading the definitions is slow, and fails for some tables.
+ * Debezium reads the definition of every table that passes its filter. Reading the definitions is
+ * slow, and fails for some tables.
  *
- * <p>The unrelated tables go into Debezium's exclude list. An include list of the outboxes would not work, because it names only the outboxes that exist when the list is made. It would miss an outbox that is added, renamed or dropped while that outbox's events are in the slot.
+ * <p>The unrelated tables go into Debezium's exclude list. An include list of the outboxes would
+ * not work, because it names only the outboxes that exist when the list is made. It would miss an
+ * outbox that is added, renamed or dropped while that outbox's events are in the slot.
  */
 final class UnrelatedTables {
 
@@ -57,7 +60,8 @@ final class UnrelatedTables {
   }
 
   /**
-   * Escapes a table's name for a regular expression. Special characters are written as code points. So are commas, because Debezium splits its exclude list at each comma.
+   * Escapes a table's name for a regular expression. Special characters are written as code points.
+   * So are commas, because Debezium splits its exclude list at each comma.
    */
   private static String escaped(String name) {
     return name.codePoints()

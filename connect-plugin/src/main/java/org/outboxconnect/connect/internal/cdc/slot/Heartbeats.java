@@ -49,21 +49,24 @@ public final class Heartbeats {
    * cannot track each acknowledgment, as with {@code transaction.boundary=interval}.
    */
   public void stored(Position offset) {
-    // The offset can lie in the middle of a database transaction, so Kafka may have only some of that transaction's records. Therefore use the time just before the transaction's commit.
+    // The offset can lie in the middle of a database transaction, so Kafka may have only some of
+    // that transaction's records. Therefore use the time just before the transaction's commit.
     storedMicros.set(offset.commitMicros() - 1);
   }
 
   /**
-   * Whether a heartbeat is due. Normally, one is due when the interval has ended. One is also due early if the acknowledged time has advanced by more than three intervals since the last heartbeat. That
-   * happens when the relay catches up after a restart, and the early heartbeat shows the progress
-   * in the status sooner.
+   * Whether a heartbeat is due. Normally, one is due when the interval has ended. One is also due
+   * early if the acknowledged time has advanced by more than three intervals since the last
+   * heartbeat. That happens when the relay catches up after a restart, and the early heartbeat
+   * shows the progress in the status sooner.
    */
   public boolean isDue() {
     while (!inFlight.isEmpty() && inFlight.getFirst().receipt.isAcknowledgedWithHeartbeats()) {
       acknowledgedMicros = inFlight.removeFirst().commitMicros;
     }
     // If Connect has stored an offset since the last call, its time becomes the acknowledged time.
-    // That holds even if the offset's time is the earlier one. The database server's clock can be set back, so a newer offset can have an earlier time.
+    // That holds even if the offset's time is the earlier one. The database server's clock can be
+    // set back, so a newer offset can have an earlier time.
     long stored = storedMicros.getAndSet(0);
     acknowledgedMicros = stored > 0 ? stored : acknowledgedMicros;
     return ticker.nanos() - nextNanos >= 0

@@ -16,7 +16,10 @@ import org.slf4j.LoggerFactory;
  * Decides where streaming resumes at the start of a {@code Session}, which is one connection to the
  * slot.
  *
- * <p>The slot always contains every undelivered event. It can also contain events that were already delivered, for two reasons. The slot advances later than the source offset that Kafka Connect stores, and a crash of PostgreSQL can move the slot back. Resuming at the stored offset avoids sending the delivered events again.
+ * <p>The slot always contains every undelivered event. It can also contain events that were already
+ * delivered, for two reasons. The slot advances later than the source offset that Kafka Connect
+ * stores, and a crash of PostgreSQL can move the slot back. Resuming at the stored offset avoids
+ * sending the delivered events again.
  *
  * <p>The stored offset cannot always be trusted, however. Suppose that the database is restored to
  * an earlier state. The server then writes new events at LSNs that it has used before, so the
@@ -34,8 +37,11 @@ public final class Slot {
    * Matches the SQLSTATEs of an exceeded limit: temporary files, disk, memory, program limits and
    * cancellation.
    *
-   * <p>To verify an offset, a query peeks at the changes in the slot. The result of that query consists of whole transactions, and the server has to store all of it. A large result can exceed one of these limits. Every retry would exceed the limit again, so after such an error the session continues without the verification. Streaming does
-   * not hit the same limit, because the server sends streamed changes instead of storing them.
+   * <p>To verify an offset, a query peeks at the changes in the slot. The result of that query
+   * consists of whole transactions, and the server has to store all of it. A large result can
+   * exceed one of these limits. Every retry would exceed the limit again, so after such an error
+   * the session continues without the verification. Streaming does not hit the same limit, because
+   * the server sends streamed changes instead of storing them.
    */
   private static final String OVER_A_LIMIT = "53...|54...|57014";
 
@@ -90,7 +96,9 @@ public final class Slot {
             config.slot(),
             PgOutput.lsnText(confirmed),
             e.getMessage());
-        // Return the unverified offset without advancing the slot. The caller uses the offset to skip duplicates, but cannot skip a new event by mistake. It skips a change only if its transaction has the same ID and commit time as the offset's transaction.
+        // Return the unverified offset without advancing the slot. The caller uses the offset to
+        // skip duplicates, but cannot skip a new event by mistake. It skips a change only if its
+        // transaction has the same ID and commit time as the offset's transaction.
         return stored;
       }
       advanceTo(stored);
@@ -116,17 +124,19 @@ public final class Slot {
    * A spill normally advances the slot itself. However, the spill may have been interrupted before
    * that step, or a crash may have undone the step.
    *
-   * <p>The slot is not moved if this method cannot prove that the slot contains the transaction, or if the standbys do not have the spilled events yet (see {@link SpillWait}). The slot then delivers the
-   * spilled events again, which causes duplicates.
+   * <p>The slot is not moved if this method cannot prove that the slot contains the transaction, or
+   * if the standbys do not have the spilled events yet (see {@link SpillWait}). The slot then
+   * delivers the spilled events again, which causes duplicates.
    *
-   * <p>In a task with {@code on.violation=park}, those duplicates could reorder the held events. Such a task therefore waits for the standbys: this method throws a {@link RetriableException} until the standbys have the spilled events.
- *
- * <p>The reordering would happen as follows. When the slot delivers an event
-   * that is already held, the relay moves that event to the end of the held events. Suppose that
-   * the spilled events A and B are held, in this order. The slot delivers A again, so the order
-   * becomes B, A. The order is correct again only after the slot has delivered B too. If the
-   * session ended before that, and a later session advanced the slot past B, the order would stay
-   * wrong.
+   * <p>In a task with {@code on.violation=park}, those duplicates could reorder the held events.
+   * Such a task therefore waits for the standbys: this method throws a {@link RetriableException}
+   * until the standbys have the spilled events.
+   *
+   * <p>The reordering would happen as follows. When the slot delivers an event that is already
+   * held, the relay moves that event to the end of the held events. Suppose that the spilled events
+   * A and B are held, in this order. The slot delivers A again, so the order becomes B, A. The
+   * order is correct again only after the slot has delivered B too. If the session ended before
+   * that, and a later session advanced the slot past B, the order would stay wrong.
    */
   public void passSpilled(SpillStore.State spills) throws SQLException, InterruptedException {
     Position last = spills.lastSpilled();

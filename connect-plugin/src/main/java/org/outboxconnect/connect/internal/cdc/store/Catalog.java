@@ -46,7 +46,11 @@ public interface Catalog {
    * Returns the latest commit time that a logical decoding message with this prefix may have in
    * order to count as an event of this slot. The time is in microseconds since the epoch.
    *
-   * <p>Every slot receives every message, so the relay has to filter the messages. It does so by ignoring each message that was committed after the returned time. That time depends on the outbox that the prefix names. For example, if this relay currently reads that outbox's messages, the time is positive infinity, so every message counts. If the outbox belongs to another relay, the time is negative infinity, so no message counts.
+   * <p>Every slot receives every message, so the relay has to filter the messages. It does so by
+   * ignoring each message that was committed after the returned time. That time depends on the
+   * outbox that the prefix names. For example, if this relay currently reads that outbox's
+   * messages, the time is positive infinity, so every message counts. If the outbox belongs to
+   * another relay, the time is negative infinity, so no message counts.
    */
   double messagesUntilMicros(String prefix) throws SQLException;
 }

@@ -21,7 +21,9 @@ public interface CdcStore extends AutoCloseable {
   }
 
   /**
-   * Runs the work, and lets each of its statements wait at most 100 ms for a lock. A statement that waits blocks this instance's only connection. The relay has to run queries on that connection before it sends new events, so a longer wait would delay those events.
+   * Runs the work, and lets each of its statements wait at most 100 ms for a lock. A statement that
+   * waits blocks this instance's only connection. The relay has to run queries on that connection
+   * before it sends new events, so a longer wait would delay those events.
    *
    * @return false if the work has ended early because it could not get a lock. This instance is
    *     still usable in that case
@@ -35,9 +37,13 @@ public interface CdcStore extends AutoCloseable {
   Findings register() throws SQLException;
 
   /**
-   * Writes a heartbeat row, which the relay later reads from the slot. This method also stores {@code acknowledgedMicros} in the database. Writers read that time to learn whether the relay is behind. If the time lies too far in the past, they store safety copies of their events.
+   * Writes a heartbeat row, which the relay later reads from the slot. This method also stores
+   * {@code acknowledgedMicros} in the database. Writers read that time to learn whether the relay
+   * is behind. If the time lies too far in the past, they store safety copies of their events.
    *
-   * @param acknowledgedMicros the time up to which Kafka has acknowledged every record, in microseconds since 1970. It is the commit time of the newest heartbeat that has no unacknowledged record before it, or 0 if there is no such heartbeat
+   * @param acknowledgedMicros the time up to which Kafka has acknowledged every record, in
+   *     microseconds since 1970. It is the commit time of the newest heartbeat that has no
+   *     unacknowledged record before it, or 0 if there is no such heartbeat
    */
   void writeHeartbeat(Findings findings, long acknowledgedMicros) throws SQLException;
 
@@ -73,8 +79,11 @@ public interface CdcStore extends AutoCloseable {
   HeldStore takeHeld(String installation, String session) throws SQLException;
 
   /**
-   * Makes the given session the only reader of the spilled changes, and returns access to those changes. The spilled changes are those that {@code outboxctl spill} has moved from the slot to a table. The result is empty if the outbox schema does not have migration V19 yet.
- * @param stored the offset that Kafka Connect has stored for the connector
+   * Makes the given session the only reader of the spilled changes, and returns access to those
+   * changes. The spilled changes are those that {@code outboxctl spill} has moved from the slot to
+   * a table. The result is empty if the outbox schema does not have migration V19 yet.
+   *
+   * @param stored the offset that Kafka Connect has stored for the connector
    */
   Optional<SpillStore> takeSpilled(Findings findings, String session, Position stored)
       throws SQLException;

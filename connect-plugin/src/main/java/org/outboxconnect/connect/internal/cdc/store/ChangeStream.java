@@ -20,22 +20,32 @@ public interface ChangeStream extends AutoCloseable {
 
   /**
    * Whether the changes of the last poll were written on another PostgreSQL cluster.
- *
- * <p>Suppose that {@code outboxctl spill} moves changes from the slot into a table, and that the database is then moved to a new cluster. The stream returns the spilled changes from that table, but their LSNs belong to the old cluster. These changes precede all changes of the new cluster, whatever their LSNs are.
+   *
+   * <p>Suppose that {@code outboxctl spill} moves changes from the slot into a table, and that the
+   * database is then moved to a new cluster. The stream returns the spilled changes from that
+   * table, but their LSNs belong to the old cluster. These changes precede all changes of the new
+   * cluster, whatever their LSNs are.
    */
   default boolean isInherited() {
     return false;
   }
 
   /**
-   * Throws if the stream may have omitted a change that was written to an outbox before the given moment.
- *
- * <p>When the relay connects, it gives Debezium a list of tables to exclude, because those tables are unrelated to any outbox. If a table on that list is later added to the publication, Debezium still omits the table's changes. The exception makes the task reconnect with a new list, and the slot then redelivers the omitted changes.
+   * Throws if the stream may have omitted a change that was written to an outbox before the given
+   * moment.
+   *
+   * <p>When the relay connects, it gives Debezium a list of tables to exclude, because those tables
+   * are unrelated to any outbox. If a table on that list is later added to the publication,
+   * Debezium still omits the table's changes. The exception makes the task reconnect with a new
+   * list, and the slot then redelivers the omitted changes.
    */
   default void verify(Moment moment) throws SQLException {}
 
   /**
-   * Gives the stream the {@link Receipt} for the last poll. The receipt shows whether Kafka has acknowledged the records that were created from that poll's changes. It does not cover the changes that the relay has dropped, or has stored as held events. Call this method before the next poll.
+   * Gives the stream the {@link Receipt} for the last poll. The receipt shows whether Kafka has
+   * acknowledged the records that were created from that poll's changes. It does not cover the
+   * changes that the relay has dropped, or has stored as held events. Call this method before the
+   * next poll.
    */
   default void sent(Receipt receipt) {}
 

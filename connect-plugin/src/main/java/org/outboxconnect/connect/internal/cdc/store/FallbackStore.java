@@ -12,11 +12,16 @@ import org.outboxconnect.connect.internal.cdc.change.Position;
  * when they cannot rely on the slot.
  *
  * <p>Each fallback row is marked by a <i>flag</i>. A {@link Flag} is a row of the table {@code
- * outbox_fallback} that identifies the fallback row and holds an LSN. The relay publishes the fallback row before any change that the slot delivers at or after that LSN. The relay first reads the flags, then reads and sends the fallback rows, and finally deletes the flags.
+ * outbox_fallback} that identifies the fallback row and holds an LSN. The relay publishes the
+ * fallback row before any change that the slot delivers at or after that LSN. The relay first reads
+ * the flags, then reads and sends the fallback rows, and finally deletes the flags.
  */
 public interface FallbackStore {
 
-  /** The number of rows that can be read together without checking their sizes. That many rows fit into the heap even if each payload has 900 kB. */
+  /**
+   * The number of rows that can be read together without checking their sizes. That many rows fit
+   * into the heap even if each payload has 900 kB.
+   */
   int ROWS_OF_ANY_SIZE = 32;
 
   /**
@@ -54,12 +59,15 @@ public interface FallbackStore {
   /**
    * Returns the oldest flags, up to a limit.
    *
-   * @param inFlight the number of flags whose rows the relay is already sending. These flags have not been deleted yet, so this method returns them again. The method raises its limit by this number, so that the result still has room for new flags
+   * @param inFlight the number of flags whose rows the relay is already sending. These flags have
+   *     not been deleted yet, so this method returns them again. The method raises its limit by
+   *     this number, so that the result still has room for new flags
    */
   Flags flags(int inFlight) throws SQLException;
 
   /**
-   * Returns the first flags of the list, limited so that their fallback rows fit into the heap together. The result has at least one flag.
+   * Returns the first flags of the list, limited so that their fallback rows fit into the heap
+   * together. The result has at least one flag.
    */
   default List<Flag> page(Flag.Table table, List<Flag> flags) throws SQLException {
     return flags.subList(0, Math.min(flags.size(), ROWS_OF_ANY_SIZE));
@@ -72,6 +80,8 @@ public interface FallbackStore {
   Map<Flag, SourceRecord> read(Flag.Table table, List<Flag> flags, Position offset)
       throws SQLException;
 
-  /** Deletes the flags. The fallback row of each flag is either deleted too, or marked as published. */
+  /**
+   * Deletes the flags. The fallback row of each flag is either deleted too, or marked as published.
+   */
   void delete(List<Flag> flags) throws SQLException;
 }

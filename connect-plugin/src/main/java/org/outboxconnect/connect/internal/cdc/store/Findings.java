@@ -15,7 +15,8 @@ import java.util.Set;
  * @param activeInstallations the installations that have a table in the publication
  * @param heartbeatInstallations the installations whose heartbeat table is in the publication
  * @param warnings the problems that do not prevent streaming
- * @param gaps the descriptions of the possible gaps. A possible gap is a warning that some events may never reach Kafka
+ * @param gaps the descriptions of the possible gaps. A possible gap is a warning that some events
+ *     may never reach Kafka
  */
 public record Findings(
     Map<String, String> installationOfOutbox,

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Gives access to the slot's parked and held events in the table {@code outbox_held} of one
- * installation. An installation is a schema in which the outbox migrations ran. In this interface, the term "held event" means any event in that table, and so includes parked events.
+ * installation. An installation is a schema in which the outbox migrations ran. In this interface,
+ * the term "held event" means any event in that table, and so includes parked events.
  *
  * <p>Each stored event has a sequence number, and the events of an aggregate are sent in the order
  * of these numbers. An aggregate is identified by a hash of its type and ID. The relay reads the
@@ -80,10 +81,13 @@ public interface HeldStore {
   record Update(long sequence, String topic, HoldReason reason) {}
 
   /**
-   * A counter of the operators' changes to held events, together with the topics whose events have to wait.
+   * A counter of the operators' changes to held events, together with the topics whose events have
+   * to wait.
    *
    * @param count a number that rises whenever an operator retries or discards an event
-   * @param parkedTopics the topics whose events all wait for an operator. A topic gets into this list if two of its events cause a task to fail within a short time (see {@link HeldStore#parkRefused})
+   * @param parkedTopics the topics whose events all wait for an operator. A topic gets into this
+   *     list if two of its events cause a task to fail within a short time (see {@link
+   *     HeldStore#parkRefused})
    */
   record OperatorChanges(long count, List<String> missingTopics, List<String> parkedTopics) {}
 
@@ -118,7 +122,8 @@ public interface HeldStore {
   List<Long> heldAmong(long[] aggregates) throws SQLException;
 
   /**
-   * Identifies an event that an operator has discarded, or whose content an operator has corrected. The slot can deliver the original event again, and the relay must then recognize and skip it.
+   * Identifies an event that an operator has discarded, or whose content an operator has corrected.
+   * The slot can deliver the original event again, and the relay must then recognize and skip it.
    *
    * @param fallbackOf the event's table if it was a fallback row, and otherwise null. The LSN of
    *     such a row is unknown, so {@code lsn} is only an upper bound
@@ -149,12 +154,14 @@ public interface HeldStore {
   List<Long> retried(long firstSequence, long lastSequence) throws SQLException;
 
   /**
-   * Returns the current {@link OperatorChanges} if an operator has retried or discarded an event since the caller's last call. {@code knownCount} is the {@link OperatorChanges#count} that the caller last read.
-   * The result is empty if the count is unchanged.
+   * Returns the current {@link OperatorChanges} if an operator has retried or discarded an event
+   * since the caller's last call. {@code knownCount} is the {@link OperatorChanges#count} that the
+   * caller last read. The result is empty if the count is unchanged.
    *
    * <p>The result is normally also empty while the table is locked. The exception is a negative
-   * {@code knownCount}, which means that the caller does not know yet for which topics the events have to wait. The
-   * caller cannot continue without that knowledge, so this method then waits for the lock.
+   * {@code knownCount}, which means that the caller does not know yet for which topics the events
+   * have to wait. The caller cannot continue without that knowledge, so this method then waits for
+   * the lock.
    */
   Optional<OperatorChanges> operatorChanges(long knownCount) throws SQLException;
 
@@ -163,10 +170,15 @@ public interface HeldStore {
    * event that an operator has discarded is not stored again.
    *
    * <p>An event that is already stored is not stored twice, but gets a new sequence number at the
-   * end. Suppose that event A is still in flight to Kafka when the relay stores the later event B. The relay then restarts, and the slot delivers A and B again. If A has to be stored this time, it gets a higher number than B. B must therefore move behind A, to restore the order.
+   * end. Suppose that event A is still in flight to Kafka when the relay stores the later event B.
+   * The relay then restarts, and the slot delivers A and B again. If A has to be stored this time,
+   * it gets a higher number than B. B must therefore move behind A, to restore the order.
    *
    * <p>There are two exceptions, in which a stored event keeps its sequence number. First, a stored
-   * fallback row is never moved, because the slot does not deliver it again. Second, an event is not moved if the relay has stored a fallback row of the same aggregate behind it, and has reconnected since. The fallback row keeps its number, so moving the event would reverse the order of the two.
+   * fallback row is never moved, because the slot does not deliver it again. Second, an event is
+   * not moved if the relay has stored a fallback row of the same aggregate behind it, and has
+   * reconnected since. The fallback row keeps its number, so moving the event would reverse the
+   * order of the two.
    */
   long append(List<NewRow> rows) throws SQLException;
 

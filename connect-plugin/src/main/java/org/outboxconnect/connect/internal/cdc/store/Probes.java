@@ -6,11 +6,15 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 
 /**
- * Checks that the rows of each outbox still arrive through the slot. The check does not affect the order in which events are published.
+ * Checks that the rows of each outbox still arrive through the slot. The check does not affect the
+ * order in which events are published.
  *
  * <p>The check runs in rounds. A round begins by reading the current value of each outbox table's
- * sequence, which shows how many rows were inserted. The relay then writes a heartbeat, and the round ends when that heartbeat, or a later one, arrives through the slot. If fewer rows of an outbox have arrived than its sequence suggests, the slot may have skipped rows. To find out, the relay can insert a test row, the <i>probe</i>, into that outbox. The probe has to
- * arrive through the slot by the end of the next round.
+ * sequence, which shows how many rows were inserted. The relay then writes a heartbeat, and the
+ * round ends when that heartbeat, or a later one, arrives through the slot. If fewer rows of an
+ * outbox have arrived than its sequence suggests, the slot may have skipped rows. To find out, the
+ * relay can insert a test row, the <i>probe</i>, into that outbox. The probe has to arrive through
+ * the slot by the end of the next round.
  */
 public interface Probes {
 
@@ -30,7 +34,8 @@ public interface Probes {
   void noteHeartbeat(Position position);
 
   /**
-   * Ends the round if the slot has delivered a heartbeat that was written after {@link #beginRound} read the sequences.
+   * Ends the round if the slot has delivered a heartbeat that was written after {@link #beginRound}
+   * read the sequences.
    *
    * @throws RetriableException if the previous round's probe has not arrived through the slot. The
    *     slot may then have skipped events too, so the caller must confirm no further position to

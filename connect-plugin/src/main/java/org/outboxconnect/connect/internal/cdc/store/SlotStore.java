@@ -24,7 +24,10 @@ public interface SlotStore {
    * Whether the slot contains the transaction of a position. The transaction is recognized by its
    * ID and commit time.
    *
-   * <p>The search is based on {@link Position#commitLsn}: the transaction either ends at that LSN, or is the first to commit after it. Despite its name, {@code commitLsn} need not be the LSN of the transaction's own commit. It is the LSN that the relay may confirm to the slot once the position's change has been delivered.
+   * <p>The search is based on {@link Position#commitLsn}: the transaction either ends at that LSN,
+   * or is the first to commit after it. Despite its name, {@code commitLsn} need not be the LSN of
+   * the transaction's own commit. It is the LSN that the relay may confirm to the slot once the
+   * position's change has been delivered.
    */
   boolean contains(Position position) throws SQLException;
 
@@ -32,7 +35,12 @@ public interface SlotStore {
    * Whether a position belongs to a former slot, and precedes that slot's retirement. To retire a
    * slot is to drop it after its undelivered events have been moved to tables.
    *
-   * <p>The relay calls this method if the current slot does not contain the transaction of the offset that Connect has stored. The relay must then find out whether the database has lost that transaction. Each retirement is recorded as a row in a table, and a database that has the row also has every earlier commit. So if the result is true, the transaction has not been lost. This reasoning holds even if the database has since moved to another server, which has a different WAL.
+   * <p>The relay calls this method if the current slot does not contain the transaction of the
+   * offset that Connect has stored. The relay must then find out whether the database has lost that
+   * transaction. Each retirement is recorded as a row in a table, and a database that has the row
+   * also has every earlier commit. So if the result is true, the transaction has not been lost.
+   * This reasoning holds even if the database has since moved to another server, which has a
+   * different WAL.
    */
   boolean precedesRetirement(Position position) throws SQLException;
 

@@ -16,11 +16,16 @@ public interface SpillStore {
    * The state of the spilled changes at the start of a session. A session (the class {@code
    * Session}) is one connection of the relay to the slot.
    *
-   * <p>The relay normally uses the offset that Connect has stored to skip changes that it has already sent. But suppose that a session begins while spilled changes are still waiting, and that the stored offset is X. Even if X points at a later change, the relay must not conclude that the spilled changes were sent. The database therefore records X as <i>stale</i>. X remains stale in later sessions, until Connect stores a different offset.
+   * <p>The relay normally uses the offset that Connect has stored to skip changes that it has
+   * already sent. But suppose that a session begins while spilled changes are still waiting, and
+   * that the stored offset is X. Even if X points at a later change, the relay must not conclude
+   * that the spilled changes were sent. The database therefore records X as <i>stale</i>. X remains
+   * stale in later sessions, until Connect stores a different offset.
    *
    * @param installation the database schema in which the spilled changes are stored
    * @param isOffsetStale whether the offset that Connect has stored is stale
-   * @param inheritedUntil the sequence number of the last change that was spilled on another PostgreSQL cluster, before the database moved to this cluster
+   * @param inheritedUntil the sequence number of the last change that was spilled on another
+   *     PostgreSQL cluster, before the database moved to this cluster
    * @param lastSpilled the end of the last spilled transaction
    */
   record State(
@@ -45,14 +50,18 @@ public interface SpillStore {
   /**
    * The result of a deletion.
    *
-   * @param until the sequence number up to which the changes were deleted. Changes that share an LSN are only deleted together. If the requested range ends in the middle of such a group, the deletion stops before the group
+   * @param until the sequence number up to which the changes were deleted. Changes that share an
+   *     LSN are only deleted together. If the requested range ends in the middle of such a group,
+   *     the deletion stops before the group
    */
   record Deleted(long until, long events) {}
 
   State state();
 
   /**
-   * Finds the transaction that contains the given position, and returns the sequence number of that transaction's first change. The result is empty if the transaction is not among the spilled changes.
+   * Finds the transaction that contains the given position, and returns the sequence number of that
+   * transaction's first change. The result is empty if the transaction is not among the spilled
+   * changes.
    */
   OptionalLong sequenceOf(Position position) throws SQLException;
 

@@ -9,9 +9,14 @@ import java.util.stream.Stream;
 
 /**
  * What the earlier tasks of a connector have learned about failing topics and events. Whenever a
- * task requests a restart, for whatever reason, it passes the whole history on to its <i>successor</i>, the task that replaces it.
+ * task requests a restart, for whatever reason, it passes the whole history on to its
+ * <i>successor</i>, the task that replaces it.
  *
- * <p>When an event fails, a task may <i>diagnose</i> it, by running it through a copy of the SMTs without sending it (see {@link Diagnosis}). This trial has a risk. An SMT that removes duplicates may remember the event as seen, and drop the event when it is really sent. The history therefore lists the diagnosed events. If an SMT drops a listed event, the task parks the event instead of treating it as filtered out.
+ * <p>When an event fails, a task may <i>diagnose</i> it, by running it through a copy of the SMTs
+ * without sending it (see {@link Diagnosis}). This trial has a risk. An SMT that removes duplicates
+ * may remember the event as seen, and drop the event when it is really sent. The history therefore
+ * lists the diagnosed events. If an SMT drops a listed event, the task parks the event instead of
+ * treating it as filtered out.
  *
  * @param windows the maximum number of bytes that may be sent but not yet acknowledged, by topic
  * @param topics the latest fault of each topic that has had one
@@ -61,8 +66,12 @@ public record History(
     UNWRITABLE,
     /**
      * The task has predicted a record's partition wrongly.
- *
- * <p>While a partition is unavailable, a task predicts the partition of each record. It holds the records for the unavailable partition, and sends the others. If Kafka does not acknowledge one of the sent records, the task concludes that its prediction was wrong. The successor then makes no predictions for this topic, and holds all of the topic's events while any partition is unavailable.
+     *
+     * <p>While a partition is unavailable, a task predicts the partition of each record. It holds
+     * the records for the unavailable partition, and sends the others. If Kafka does not
+     * acknowledge one of the sent records, the task concludes that its prediction was wrong. The
+     * successor then makes no predictions for this topic, and holds all of the topic's events while
+     * any partition is unavailable.
      */
     MISPREDICTED,
     /**
@@ -85,9 +94,14 @@ public record History(
   /**
    * A topic's fault.
    *
-   * <p>A note can also record what a <i>stall</i> has revealed about the topic. In a stall, a record stays in the producer because Kafka does not acknowledge it.
- *
- * <p>Suppose that a partition has only two of its three replicas in sync, and that the task cannot read the topic's {@code min.insync.replicas}. The task then does not know whether the partition accepts writes. If a record for the topic stalls, the task concludes that two in-sync replicas are too few, and notes that number. The successor treats a partition as unavailable if some of its replicas are out of sync and at most two are in sync.
+   * <p>A note can also record what a <i>stall</i> has revealed about the topic. In a stall, a
+   * record stays in the producer because Kafka does not acknowledge it.
+   *
+   * <p>Suppose that a partition has only two of its three replicas in sync, and that the task
+   * cannot read the topic's {@code min.insync.replicas}. The task then does not know whether the
+   * partition accepts writes. If a record for the topic stalls, the task concludes that two in-sync
+   * replicas are too few, and notes that number. The successor treats a partition as unavailable if
+   * some of its replicas are out of sync and at most two are in sync.
    *
    * @param fewestInSync the number of in-sync replicas that a stall has shown to be too low, which
    *     is 2 in the example; 0 if no such number is known

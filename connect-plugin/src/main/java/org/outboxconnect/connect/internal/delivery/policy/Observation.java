@@ -9,7 +9,8 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
  * What a task has seen of its worker, its producer and Kafka. The {@link Policy} decides how the
  * task reacts to each observation.
  *
- * <p>A record is <i>in flight</i> if the task has handed it to Connect, and Kafka has not acknowledged it yet.
+ * <p>A record is <i>in flight</i> if the task has handed it to Connect, and Kafka has not
+ * acknowledged it yet.
  */
 public sealed interface Observation {
 
@@ -30,9 +31,11 @@ public sealed interface Observation {
    * The task is waiting for Kafka: the oldest record in flight has reached the producer, and Kafka
    * has not acknowledged that record.
    *
-   * @param steadySeconds for how long Kafka has been reachable without reporting any change in the state of the topics
+   * @param steadySeconds for how long Kafka has been reachable without reporting any change in the
+   *     state of the topics
    * @param topics the topics with records in flight
-   * @param awaitedTopic the missing topic for which the task's thread is waiting inside a send; null if the thread is not waiting for a missing topic
+   * @param awaitedTopic the missing topic for which the task's thread is waiting inside a send;
+   *     null if the thread is not waiting for a missing topic
    */
   record Stall(
       Event oldest,
@@ -46,7 +49,8 @@ public sealed interface Observation {
   /**
    * The state of the task's producer during a {@link Stall}.
    *
-   * @param splits how many oversized batches the producer has split during the stall; NaN if the producer's metrics are missing
+   * @param splits how many oversized batches the producer has split during the stall; NaN if the
+   *     producer's metrics are missing
    * @param lendsLogin whether the task can use the producer's credentials to ask Kafka about topics
    */
   record Producer(
@@ -55,9 +59,13 @@ public sealed interface Observation {
   /**
    * The state of a topic that has records in flight during a {@link Stall}.
    *
-   * @param fewestInSync the lowest number of in-sync replicas among the partitions that have a replica out of sync. It is 0 if all replicas are in sync. It is also 0 if the task can read the topic's {@code min.insync.replicas}, because {@code access} then already says whether enough replicas are in sync
+   * @param fewestInSync the lowest number of in-sync replicas among the partitions that have a
+   *     replica out of sync. It is 0 if all replicas are in sync. It is also 0 if the task can read
+   *     the topic's {@code min.insync.replicas}, because {@code access} then already says whether
+   *     enough replicas are in sync
    * @param hasExisted whether this task has seen the topic exist
-   * @param hasLostPartitions whether the topic's number of partitions is lower than a number that this task has seen earlier
+   * @param hasLostPartitions whether the topic's number of partitions is lower than a number that
+   *     this task has seen earlier
    * @param mayRefuseBatch false if the topic is known to accept the producer's largest batch
    */
   record TopicInFlight(
@@ -78,7 +86,9 @@ public sealed interface Observation {
   record Waiting(long bytes, long seconds, boolean isAnyForUnavailablePartition) {}
 
   /**
-   * The polling relay is about to send an event that may be a <i>suspect</i>. A suspect is an event at which an earlier task has failed. The policy may delay a suspect, so that the delivery of other events first shows whether the SMTs and converters work; see {@link Suspects}.
+   * The polling relay is about to send an event that may be a <i>suspect</i>. A suspect is an event
+   * at which an earlier task has failed. The policy may delay a suspect, so that the delivery of
+   * other events first shows whether the SMTs and converters work; see {@link Suspects}.
    */
   record SuspectIsNext(Event event, long taskSeconds, Passed passed) implements Observation {}
 
@@ -86,7 +96,9 @@ public sealed interface Observation {
    * Connect has skipped an event of the polling relay, because an SMT or a converter threw an
    * exception.
    *
-   * @param inARow how many events of the same topic Connect has skipped in a row. The count starts again when an event of that topic is delivered, or when the relay makes all events of that topic wait
+   * @param inARow how many events of the same topic Connect has skipped in a row. The count starts
+   *     again when an event of that topic is delivered, or when the relay makes all events of that
+   *     topic wait
    * @param othersPass whether any event has been delivered since Connect last skipped one
    */
   record Skipped(Diagnosis diagnosis, int inARow, boolean othersPass) implements Observation {}
@@ -105,23 +117,30 @@ public sealed interface Observation {
   record FailedAtHeartbeat(Diagnosis diagnosis) implements Observation {}
 
   /**
-   * An SMT has dropped an event that the task had earlier probed. Here, to <i>probe</i> an event means to pass it through a copy of the SMTs as a test, without sending it.
- *
- * <p>The drop may be an error. Suppose that an SMT filters out duplicates, and has recorded the event as seen during the probe. When the task then really sends the event, that SMT mistakes it for a duplicate.
+   * An SMT has dropped an event that the task had earlier probed. Here, to <i>probe</i> an event
+   * means to pass it through a copy of the SMTs as a test, without sending it.
+   *
+   * <p>The drop may be an error. Suppose that an SMT filters out duplicates, and has recorded the
+   * event as seen during the probe. When the task then really sends the event, that SMT mistakes it
+   * for a duplicate.
    */
   record DroppedAfterProbe(Event event) implements Observation {}
 
   /**
-   * The task has failed because Kafka has refused a record for a fault of the record itself, such as its size.
+   * The task has failed because Kafka has refused a record for a fault of the record itself, such
+   * as its size.
    *
-   * @param wasAlone whether the task had sent the record alone. If so, the task knows which record Kafka has refused
+   * @param wasAlone whether the task had sent the record alone. If so, the task knows which record
+   *     Kafka has refused
    */
   record RecordRefused(String topic, String cause, boolean wasAlone) implements Observation {}
 
   /**
-   * The task has failed because a topic does not exist, or because the producer is not allowed to write to the topic.
+   * The task has failed because a topic does not exist, or because the producer is not allowed to
+   * write to the topic.
    *
-   * @param isRecognizable whether the restarted task can tell which events go to this topic. The value is false if an SMT may have chosen the topic
+   * @param isRecognizable whether the restarted task can tell which events go to this topic. The
+   *     value is false if an SMT may have chosen the topic
    */
   record TopicRefused(String topic, Access access, boolean hasExisted, boolean isRecognizable)
       implements Observation {}
@@ -133,7 +152,8 @@ public sealed interface Observation {
   record Outage() implements Observation {}
 
   /**
-   * The kind of record that has so far passed through this task's SMTs and converters. An event is the best evidence that the SMTs and converters work. A heartbeat is weaker evidence.
+   * The kind of record that has so far passed through this task's SMTs and converters. An event is
+   * the best evidence that the SMTs and converters work. A heartbeat is weaker evidence.
    */
   enum Passed {
     NOTHING,

@@ -60,7 +60,11 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   private static final int HEALTHY_SECONDS = 10;
 
   /**
-   * How many events of one topic Connect may skip in a row before the task holds that topic. Connect skips an event of the polling relay after an exception in an SMT or a converter. The relay then has to retry or park that event. Once the relay has too many such unsendable events, it stops reading new events of any topic. This limit keeps the skipped events of one topic from stopping all topics.
+   * How many events of one topic Connect may skip in a row before the task holds that topic.
+   * Connect skips an event of the polling relay after an exception in an SMT or a converter. The
+   * relay then has to retry or park that event. Once the relay has too many such unsendable events,
+   * it stops reading new events of any topic. This limit keeps the skipped events of one topic from
+   * stopping all topics.
    */
   private static final int MAX_SKIPPED_IN_A_ROW = 100;
 
@@ -107,10 +111,14 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
 
   /**
    * Returns the topics that the previous task has found missing, and whose events cannot be held.
- *
- * <p>A task should fail if it has an event for such a topic. However, the send to the missing topic blocks the task's thread, so the task cannot throw an exception. The task therefore notes the topic in the history, and requests a restart. Its successor calls this method when it starts, and has to fail if the result is not empty.
- *
- * <p>The method ignores notes that are older than {@link #RESTART_MILLIS}. If an operator restarts the failed task later, the new task therefore tries those topics again.
+   *
+   * <p>A task should fail if it has an event for such a topic. However, the send to the missing
+   * topic blocks the task's thread, so the task cannot throw an exception. The task therefore notes
+   * the topic in the history, and requests a restart. Its successor calls this method when it
+   * starts, and has to fail if the result is not empty.
+   *
+   * <p>The method ignores notes that are older than {@link #RESTART_MILLIS}. If an operator
+   * restarts the failed task later, the new task therefore tries those topics again.
    */
   public List<String> blockingTopics(History history, long nowMillis) {
     List<String> topics =
@@ -136,7 +144,10 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   /**
    * Restarts a healthy task whose producer has lost its metrics.
    *
-   * <p>Suppose that a stuck task is restarted. Connect may start the successor while the stuck task is still closing. The producers of both tasks use the same names for their MBeans, so closing the old producer unregisters the new producer's MBeans. A second restart restores the MBeans, because a healthy task closes its producer before its successor starts.
+   * <p>Suppose that a stuck task is restarted. Connect may start the successor while the stuck task
+   * is still closing. The producers of both tasks use the same names for their MBeans, so closing
+   * the old producer unregisters the new producer's MBeans. A second restart restores the MBeans,
+   * because a healthy task closes its producer before its successor starts.
    */
   private static Verdict withoutMetrics(MetricsMissing missing, History history) {
     return history.origin() == Origin.FAULT && missing.seconds() >= HEALTHY_SECONDS
@@ -148,7 +159,11 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   }
 
   /**
-   * Decides whether the polling relay has to delay a suspect. Another record should be delivered before the suspect, to show that the SMTs and converters work. The polling relay has no heartbeats, so that record has to be an event. A task that has only just started therefore delays the suspect, to give another event time to go first. If all events of a topic are suspects, the task delays them by holding that whole topic.
+   * Decides whether the polling relay has to delay a suspect. Another record should be delivered
+   * before the suspect, to show that the SMTs and converters work. The polling relay has no
+   * heartbeats, so that record has to be an event. A task that has only just started therefore
+   * delays the suspect, to give another event time to go first. If all events of a topic are
+   * suspects, the task delays them by holding that whole topic.
    */
   private static Verdict beforeSuspect(SuspectIsNext next, History history) {
     if (next.taskSeconds() < SUSPECT_TOPIC_SECONDS
@@ -211,7 +226,9 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
    * Whether the event is at fault: it is a suspect and has failed again, although this task has
    * delivered another event or a heartbeat.
    *
-   * <p>A delivered heartbeat is weaker evidence than a delivered event, and is enough only under two conditions. First, no other topic has a suspect. Second, when the task probed the failed event, the probe did not fail with a timeout, a network error or another retriable error.
+   * <p>A delivered heartbeat is weaker evidence than a delivered event, and is enough only under
+   * two conditions. First, no other topic has a suspect. Second, when the task probed the failed
+   * event, the probe did not fail with a timeout, a network error or another retriable error.
    */
   private static boolean isAtFault(FailedAtEvent failed, Suspects suspects) {
     return suspects.contains(failed.event())

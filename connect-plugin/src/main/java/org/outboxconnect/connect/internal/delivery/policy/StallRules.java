@@ -25,9 +25,11 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
  * <p>The task that replaces a restarted task is called its <i>successor</i>. A task restarts only
  * if its successor can do better. The successor can hold the events of an unavailable partition,
  * create the topic again, choose a partition that exists, or send smaller batches. If a restart
- * would not help, the record waits in the producer, while the events of the other partitions are still delivered.
+ * would not help, the record waits in the producer, while the events of the other partitions are
+ * still delivered.
  *
- * <p>A task that restarts passes a {@code History} to its successor. The history has a note about the latest fault of each topic, from which the successor learns what to do differently.
+ * <p>A task that restarts passes a {@code History} to its successor. The history has a note about
+ * the latest fault of each topic, from which the successor learns what to do differently.
  */
 record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
 
@@ -108,7 +110,11 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
   }
 
   /**
-   * Whether a successor could hold the topic's events. A task assigns a topic to each event before the SMTs run, and uses that topic to decide whether to hold the event. If an SMT redirects events to another topic, the successor cannot tell which events are bound for that other topic. This method therefore requires that the task itself has assigned the given topic to a record in flight.
+   * Whether a successor could hold the topic's events. A task assigns a topic to each event before
+   * the SMTs run, and uses that topic to decide whether to hold the event. If an SMT redirects
+   * events to another topic, the successor cannot tell which events are bound for that other topic.
+   * This method therefore requires that the task itself has assigned the given topic to a record in
+   * flight.
    */
   private boolean canHold(String topic) {
     return policy.canHold(topic) && stall.topics().containsKey(topic);
@@ -122,7 +128,10 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
    * Returns the topics that have records in flight, meet the condition, and could be held by a
    * successor.
    *
-   * <p>The result is empty if the producer is transactional. Before a successor can start, Kafka has to end this task's open transaction, by writing a marker to every partition that the transaction includes. The unavailable partition that has caused the stall is one of those partitions. Kafka cannot write the marker to it, so the successor could not start.
+   * <p>The result is empty if the producer is transactional. Before a successor can start, Kafka
+   * has to end this task's open transaction, by writing a marker to every partition that the
+   * transaction includes. The unavailable partition that has caused the stall is one of those
+   * partitions. Kafka cannot write the marker to it, so the successor could not start.
    */
   private List<String> holdableTopics(Predicate<TopicInFlight> condition) {
     return stall.producer().isTransactional()
@@ -309,9 +318,11 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
    * a batch as too large, the producer splits it. Before Kafka 4.2, the split yields a batch of the
    * same size, so the producer repeats the split forever.
    *
-   * <p>The affected topic is hard to identify: the producer's metrics do not name it, and with Connect's exactly-once delivery, healthy topics have records in flight too. Every topic that may refuse a batch is
-   * therefore a candidate. The window shrinks for the candidate with the most bytes in flight, and
-   * for every candidate that has more than {@link #FIRST_WINDOW} bytes in flight.
+   * <p>The affected topic is hard to identify: the producer's metrics do not name it, and with
+   * Connect's exactly-once delivery, healthy topics have records in flight too. Every topic that
+   * may refuse a batch is therefore a candidate. The window shrinks for the candidate with the most
+   * bytes in flight, and for every candidate that has more than {@link #FIRST_WINDOW} bytes in
+   * flight.
    */
   private Verdict restartWithSmallerBatches() {
     Map<String, Long> sent = new TreeMap<>();

@@ -13,7 +13,8 @@ import java.util.TreeMap;
  * alone. If the other events are delivered and the suspect fails again, the suspect is at fault.
  * {@link Policy} has the exact rules.
  *
- * <p>If a second event of the same topic fails, all events of that topic become suspects at once. Otherwise, each failing event of the topic would cause a restart just to become a suspect.
+ * <p>If a second event of the same topic fails, all events of that topic become suspects at once.
+ * Otherwise, each failing event of the topic would cause a restart just to become a suspect.
  *
  * @param byTopic maps the hash of a topic's name to the hashed ID of that topic's suspect. The
  *     value is {@code all} if all events of the topic are suspects
@@ -69,7 +70,9 @@ public record Suspects(Map<String, String> byTopic) {
    * of a topic suspects. {@link Policy} calls this method when a suspect has failed again and is to
    * be retried.
    *
-   * <p>To find out whether the suspect is at fault, the next task must first deliver an event that is not a suspect. If whole topics stayed suspected, there might be no such event. After this call, the next task can use the other events of those topics for that purpose.
+   * <p>To find out whether the suspect is at fault, the next task must first deliver an event that
+   * is not a suspect. If whole topics stayed suspected, there might be no such event. After this
+   * call, the next task can use the other events of those topics for that purpose.
    */
   Suspects narrowedTo(Event event) {
     Map<String, String> single = new TreeMap<>(byTopic);

@@ -16,7 +16,8 @@ import org.outboxconnect.contract.internal.Causes;
 
 /**
  * Describes and classifies the failures of a consumer. The descriptions omit an exception's
- * message, because that message may quote a record. The only method that returns an exception's message is {@link #unreadable}.
+ * message, because that message may quote a record. The only method that returns an exception's
+ * message is {@link #unreadable}.
  */
 public final class Failures {
 
@@ -71,7 +72,8 @@ public final class Failures {
   }
 
   /**
-   * Describes the failure and where it occurred. The location is the topmost frame of the root cause's stack trace that does not belong to one of the {@link #LIBRARIES}.
+   * Describes the failure and where it occurred. The location is the topmost frame of the root
+   * cause's stack trace that does not belong to one of the {@link #LIBRARIES}.
    */
   public static String locate(Throwable failure) {
     Throwable root = Causes.root(failure);

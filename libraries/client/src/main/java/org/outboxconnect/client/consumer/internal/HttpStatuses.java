@@ -4,7 +4,10 @@ import java.lang.reflect.Method;
 import java.util.Map;
 import java.util.Set;
 
-/** Reads the HTTP status code from the exceptions of common HTTP clients. It uses reflection, so that this library does not depend on those clients. */
+/**
+ * Reads the HTTP status code from the exceptions of common HTTP clients. It uses reflection, so
+ * that this library does not depend on those clients.
+ */
 final class HttpStatuses {
 
   /** Too Many Requests, Bad Gateway, Service Unavailable and Gateway Timeout. */

@@ -16,7 +16,10 @@ public sealed interface Received {
   /** The record as it was polled. */
   ConsumerRecord<byte[], byte[]> raw();
 
-  /** The record's topic, partition and offset. For a dead letter, these are the values that the record had in its original topic, not in the dead-letter topic. */
+  /**
+   * The record's topic, partition and offset. For a dead letter, these are the values that the
+   * record had in its original topic, not in the dead-letter topic.
+   */
   RecordPosition position();
 
   /** The record's key, in the form of {@link InboxMessage#key}. */
@@ -41,18 +44,28 @@ public sealed interface Received {
    * so a lookup accepts either ID. The second ID is usually the one that the record gets with the
    * default settings.
    *
-   * <p>If the result is null, the lookup accepts a row that has no ID. Earlier releases wrote a row without an ID for a record whose key or value is not text.
+   * <p>If the result is null, the lookup accepts a row that has no ID. Earlier releases wrote a row
+   * without an ID for a record whose key or value is not text.
    */
   default @Nullable UUID formerMessageId() {
     return null;
   }
 
-  /** A record that a handler can process.
- *
- * <p>An operator can <em>replay</em> a past event for this consumer. A replay publishes the event again, so that the consumer applies it once more. The inbox would skip the replayed record as a duplicate if the record had the event's own ID. The record therefore gets a new ID, which is derived from the event's ID and the replay's ID.
+  /**
+   * A record that a handler can process.
    *
-   * @param inboxId the ID that the inbox records. It is normally the event's ID, but the consumer's settings can select another way to identify a message. If the record was replayed for this consumer, it is the derived ID
-   * @param truncatedId the truncated ID that a release up to 0.7.0 may have stored in the inbox for this record; null for most records. An ID header can look like a UUID, but have groups of digits with unusual lengths. Releases up to 0.7.0 parsed such a header as a UUID, and dropped the digits that did not fit. Only a record with such a header has a truncated ID
+   * <p>An operator can <em>replay</em> a past event for this consumer. A replay publishes the event
+   * again, so that the consumer applies it once more. The inbox would skip the replayed record as a
+   * duplicate if the record had the event's own ID. The record therefore gets a new ID, which is
+   * derived from the event's ID and the replay's ID.
+   *
+   * @param inboxId the ID that the inbox records. It is normally the event's ID, but the consumer's
+   *     settings can select another way to identify a message. If the record was replayed for this
+   *     consumer, it is the derived ID
+   * @param truncatedId the truncated ID that a release up to 0.7.0 may have stored in the inbox for
+   *     this record; null for most records. An ID header can look like a UUID, but have groups of
+   *     digits with unusual lengths. Releases up to 0.7.0 parsed such a header as a UUID, and
+   *     dropped the digits that did not fit. Only a record with such a header has a truncated ID
    */
   record WithMessage(
       ConsumerRecord<byte[], byte[]> raw,

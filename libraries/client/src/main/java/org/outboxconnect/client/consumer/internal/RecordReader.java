@@ -23,7 +23,10 @@ import org.outboxconnect.client.internal.RecordIds;
 import org.outboxconnect.client.internal.ReusedIds;
 import org.outboxconnect.contract.internal.HeaderNames;
 
-/** Decodes Kafka records, and determines for each record the ID by which the inbox recognizes duplicates. Thread-safe. */
+/**
+ * Decodes Kafka records, and determines for each record the ID by which the inbox recognizes
+ * duplicates. Thread-safe.
+ */
 public final class RecordReader {
   private static final String NO_ID_HINT =
       ". [Hint: set identifyBy(EVENT_ID_OR_POSITION), in Spring Boot outbox.listener.identify-by=event-id-or-position, and redrive]";
@@ -39,8 +42,9 @@ public final class RecordReader {
   /**
    * Creates a reader.
    *
-   * <p>{@code idSources} maps topics to <i>source names</i>. A topic needs a source name if the IDs of its records are not UUIDs. The source name identifies the table that issues those IDs. The reader derives a
-   * record's UUID from the record's ID and the source name.
+   * <p>{@code idSources} maps topics to <i>source names</i>. A topic needs a source name if the IDs
+   * of its records are not UUIDs. The source name identifies the table that issues those IDs. The
+   * reader derives a record's UUID from the record's ID and the source name.
    *
    * <p>{@code inbox} is needed for replays. In a replay, an operator publishes a past event again,
    * so that this consumer applies it once more. The reader asks {@code inbox} to derive a new ID
@@ -161,7 +165,9 @@ public final class RecordReader {
     }
     UUID id = RecordIds.uuid(header);
     String source = idSources.get(record.topic());
-    // If the header's value is not a UUID and the topic has a source name, derive a UUID from the value and that name. Do so even if the record also has a UUID in its header eventId, so that an event gets the same UUID whichever relay has sent it.
+    // If the header's value is not a UUID and the topic has a source name, derive a UUID from the
+    // value and that name. Do so even if the record also has a UUID in its header eventId, so that
+    // an event gets the same UUID whichever relay has sent it.
     if (id == null && source != null && header.value().length > 0) {
       return MessageIds.of(source, new String(header.value(), UTF_8));
     }
@@ -176,7 +182,9 @@ public final class RecordReader {
    *   <li>If {@code id} comes after {@code eventId}, a relay has added it, and it holds the event's
    *       ID.
    *   <li>If {@code id} comes before {@code eventId}, the record is from {@code OutboxProducer}.
-   *       The header {@code id} then belongs to the application, and {@code eventId} holds the event's ID. This method still chooses {@code id} if either header has a value that is not a UUID, or if {@code eventId} has no value.
+   *       The header {@code id} then belongs to the application, and {@code eventId} holds the
+   *       event's ID. This method still chooses {@code id} if either header has a value that is not
+   *       a UUID, or if {@code eventId} has no value.
    * </ul>
    */
   private static @Nullable Header idHeader(Headers headers) {

@@ -3,9 +3,12 @@ package org.outboxconnect.client.internal.jsonb;
 /**
  * Validates a JSON payload, and computes its size in PostgreSQL's jsonb text output. This class is
  * the fast path for ordinary payloads: it reads the text once, and allocates no memory while
- * reading. An invalid or unusual payload is left to {@link JsonbText}, which either rejects it with an error or accepts it. {@code JsonbText} is also the reference implementation, and a test compares the results of the two classes.
+ * reading. An invalid or unusual payload is left to {@link JsonbText}, which either rejects it with
+ * an error or accepts it. {@code JsonbText} is also the reference implementation, and a test
+ * compares the results of the two classes.
  *
- * <p>The fast path is needed because the payload of every event is checked. Parsing a payload with Jackson takes longer than sending it through the JDBC driver.
+ * <p>The fast path is needed because the payload of every event is checked. Parsing a payload with
+ * Jackson takes longer than sending it through the JDBC driver.
  */
 final class JsonbScan {
 

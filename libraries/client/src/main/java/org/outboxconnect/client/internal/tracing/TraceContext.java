@@ -17,12 +17,13 @@ import org.outboxconnect.contract.internal.Tracestate;
 
 /**
  * The trace headers that one call of the writer adds to its events. They are the W3C headers {@code
- * traceparent}, {@code tracestate} and {@code baggage}. A header is included only if its value is well-formed. Without a {@code traceparent}, the other two headers are not included either. If the caller
- * has set any of these headers on an event, none of them is added to that event.
+ * traceparent}, {@code tracestate} and {@code baggage}. A header is included only if its value is
+ * well-formed. Without a {@code traceparent}, the other two headers are not included either. If the
+ * caller has set any of these headers on an event, none of them is added to that event.
  *
  * @param members the trace headers, each as a member of a JSON object in the form {@code
- *     "name":"value"}. They are in the order of their importance: {@code traceparent}, {@code tracestate}, {@code baggage}. The list is empty if there is no
- *     context
+ *     "name":"value"}. They are in the order of their importance: {@code traceparent}, {@code
+ *     tracestate}, {@code baggage}. The list is empty if there is no context
  */
 public record TraceContext(List<String> members) {
 
@@ -35,8 +36,9 @@ public record TraceContext(List<String> members) {
   }
 
   /**
-   * Creates a context from those of the given values that are well-formed. If there is no well-formed {@code traceparent}, the context
-   * is empty, because the other two headers only supplement the {@code traceparent}.
+   * Creates a context from those of the given values that are well-formed. If there is no
+   * well-formed {@code traceparent}, the context is empty, because the other two headers only
+   * supplement the {@code traceparent}.
    *
    * @param values the header values, by lowercase name
    */
@@ -69,10 +71,13 @@ public record TraceContext(List<String> members) {
   }
 
   /**
-   * Adds the trace headers to an event's headers, unless the event already has a trace header. Tracing must not make an event fail by exceeding the size limit of its headers. If the trace headers do not all fit, this method therefore leaves some out, the least important first.
+   * Adds the trace headers to an event's headers, unless the event already has a trace header.
+   * Tracing must not make an event fail by exceeding the size limit of its headers. If the trace
+   * headers do not all fit, this method therefore leaves some out, the least important first.
    *
    * @param names the names of the event's own headers
- * @param room the number of bytes by which the headers may still grow. Their size is measured in the text that PostgreSQL outputs for a jsonb value
+   * @param room the number of bytes by which the headers may still grow. Their size is measured in
+   *     the text that PostgreSQL outputs for a jsonb value
    */
   public HeadersJson addTo(HeadersJson headers, Set<String> names, int room) {
     if (members.isEmpty() || names.stream().anyMatch(HeaderNames::isTracing)) {

@@ -17,8 +17,9 @@ import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.MixedReleases;
 
 /**
- * Runs a program with additional jars on its class path. The jars come from the folder {@code lib} that lies beside the program's own jar. This class is needed
- * because {@code java -jar} has no option for adding jars to the class path.
+ * Runs a program with additional jars on its class path. The jars come from the folder {@code lib}
+ * that lies beside the program's own jar. This class is needed because {@code java -jar} has no
+ * option for adding jars to the class path.
  */
 public final class LibFolder {
 
@@ -68,8 +69,10 @@ public final class LibFolder {
    *
    * <ul>
    *   <li>The folder {@code lib} beside the tool's jar.
-   *   <li>The folder that contains the tool's jar, if the tool is part of an unpacked release. A release keeps the jars of all its tools in one folder, which is also named {@code lib}. This method leaves out the jars of the other tools. A jar belongs to a tool if the release's folder {@code bin} has a
-   *       launcher script of the same name.
+   *   <li>The folder that contains the tool's jar, if the tool is part of an unpacked release. A
+   *       release keeps the jars of all its tools in one folder, which is also named {@code lib}.
+   *       This method leaves out the jars of the other tools. A jar belongs to a tool if the
+   *       release's folder {@code bin} has a launcher script of the same name.
    * </ul>
    */
   private static List<Path> classPath(Path jar) {

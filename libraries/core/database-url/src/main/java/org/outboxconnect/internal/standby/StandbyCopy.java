@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * compares the reported value with the {@code catalog_xmin} of the primary's failover slots:
  *
  * <ul>
- *   <li>{@link #FOLLOWS}: the reported value equals the oldest value of the outbox's failover slots, so the standby's copy appears to be up to date.
+ *   <li>{@link #FOLLOWS}: the reported value equals the oldest value of the outbox's failover
+ *       slots, so the standby's copy appears to be up to date.
  *   <li>{@link #ABSENT}: the standby reports no value, or a newer one. A copy cannot be ahead of
  *       its original, so the standby has no copy.
  *   <li>{@link #STALE}: the reported value is older than that of every failover slot, although the
@@ -28,9 +29,13 @@ public enum StandbyCopy {
   STALE("it keeps a slot of its own that does not advance, as a former primary does");
 
   /**
-   * How long a state that suggests a fault has to last before it counts as a fault. Even a healthy standby can look faulty for a while, because the {@code catalog_xmin} that it reports trails the primary's.
- *
- * <p>With the default intervals, a copy catches up with the primary's slot within 40 seconds. But the standby can also have a slot of its own that a connector reads. The {@code catalog_xmin} of such a slot affects the reported value too, and takes up to 85 seconds to catch up.
+   * How long a state that suggests a fault has to last before it counts as a fault. Even a healthy
+   * standby can look faulty for a while, because the {@code catalog_xmin} that it reports trails
+   * the primary's.
+   *
+   * <p>With the default intervals, a copy catches up with the primary's slot within 40 seconds. But
+   * the standby can also have a slot of its own that a connector reads. The {@code catalog_xmin} of
+   * such a slot affects the reported value too, and takes up to 85 seconds to catch up.
    */
   public static final Duration PATIENCE = Duration.ofSeconds(90);
 
@@ -65,7 +70,10 @@ public enum StandbyCopy {
     }
     // A copy cannot advance before the standby has replayed the WAL up to the slot's position, so
     // an old catalog_xmin is normal on a lagging standby. Report STALE only with proof that the
-    // standby has caught up. One proof is that the standby's xmin is no older than the oldest catalog_xmin of the failover slots. That proof fails for a standby that used to be the primary, because its leftover physical slots keep its xmin old. Therefore hasReplayed is accepted as proof too.
+    // standby has caught up. One proof is that the standby's xmin is no older than the oldest
+    // catalog_xmin of the failover slots. That proof fails for a standby that used to be the
+    // primary, because its leftover physical slots keep its xmin old. Therefore hasReplayed is
+    // accepted as proof too.
     return catalogXmin > oldest && (hasReplayed || (xmin != null && xmin <= oldest))
         ? STALE
         : UNKNOWN;

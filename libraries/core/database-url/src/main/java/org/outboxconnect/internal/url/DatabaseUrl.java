@@ -20,7 +20,9 @@ import org.jspecify.annotations.Nullable;
  * A {@code postgres://} or JDBC URL, completed from {@code PG*} variables and the password file.
  * Only {@link #password} reveals the password.
  *
- * <p>A typo in a URL can move part of the password into the name of the host, the database or the user. Error messages quote those names, and would thus reveal the password. This class therefore rejects a URL that may contain such a typo.
+ * <p>A typo in a URL can move part of the password into the name of the host, the database or the
+ * user. Error messages quote those names, and would thus reveal the password. This class therefore
+ * rejects a URL that may contain such a typo.
  */
 public final class DatabaseUrl {
 
@@ -45,7 +47,8 @@ public final class DatabaseUrl {
   /**
    * Resolves a URL.
    *
-   * @param user the name of the login role, if it is configured separately from the URL; otherwise null
+   * @param user the name of the login role, if it is configured separately from the URL; otherwise
+   *     null
    * @throws InvalidUrlException if the URL or a {@code PG*} variable is unusable
    */
   public DatabaseUrl(String url, @Nullable String user, Map<String, String> environment) {
@@ -249,7 +252,9 @@ public final class DatabaseUrl {
   }
 
   /**
-   * Returns the password from the URL, {@code PGPASSWORD} or the password file. The result is empty if none of them has a password. The password file is not cached, so each call that needs the file reads it again.
+   * Returns the password from the URL, {@code PGPASSWORD} or the password file. The result is empty
+   * if none of them has a password. The password file is not cached, so each call that needs the
+   * file reads it again.
    *
    * @throws java.io.UncheckedIOException if the password file exists but cannot be read
    */

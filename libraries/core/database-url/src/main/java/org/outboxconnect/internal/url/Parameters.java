@@ -8,7 +8,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Reads libpq's connection parameters from environment variables, and translates them into the parameters of pgjdbc, the PostgreSQL JDBC driver. */
+/**
+ * Reads libpq's connection parameters from environment variables, and translates them into the
+ * parameters of pgjdbc, the PostgreSQL JDBC driver.
+ */
 final class Parameters {
 
   /**
@@ -72,7 +75,10 @@ final class Parameters {
     return found;
   }
 
-  /** Translates libpq parameters into pgjdbc parameters of the form {@code name=value}. The result omits the pgjdbc parameters that the URL already has, whose names are in {@code present}. */
+  /**
+   * Translates libpq parameters into pgjdbc parameters of the form {@code name=value}. The result
+   * omits the pgjdbc parameters that the URL already has, whose names are in {@code present}.
+   */
   static List<String> toJdbc(Map<String, String> parameters, Set<String> present) {
     Map<String, String> jdbc = new TreeMap<>();
     parameters.forEach(

@@ -6,15 +6,23 @@ import java.util.stream.DoubleStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forecasts when a slot will reach a limit. At such a limit, the slot is invalidated or removed, or its server stops. A <i>WAL limit</i> restricts the amount of WAL, and a <i>time limit</i> restricts how long the slot may be inactive; see {@link Headroom}.
+ * Forecasts when a slot will reach a limit. At such a limit, the slot is invalidated or removed, or
+ * its server stops. A <i>WAL limit</i> restricts the amount of WAL, and a <i>time limit</i>
+ * restricts how long the slot may be inactive; see {@link Headroom}.
  *
- * @param outageBudgetSeconds how long the slot would take to reach a limit if its consumer stopped now. It is infinity if the server writes no WAL, and null if no limit is
- *     known or the rate of WAL is unknown. Even a healthy slot has a finite budget if it has a
- *     limit, so use this figure for capacity planning, not for paging on-call.
- * @param timeToExhaustionSeconds how long the slot will take to reach a limit if it stays in its current state. A WAL limit counts only while the slot is stuck, which means that its consumer is failing to catch up. A time limit counts only while the slot is inactive. The value is infinity if the slot is not stuck and no time limit is counting down, and null if it is unknown. Use this figure for paging.
+ * @param outageBudgetSeconds how long the slot would take to reach a limit if its consumer stopped
+ *     now. It is infinity if the server writes no WAL, and null if no limit is known or the rate of
+ *     WAL is unknown. Even a healthy slot has a finite budget if it has a limit, so use this figure
+ *     for capacity planning, not for paging on-call.
+ * @param timeToExhaustionSeconds how long the slot will take to reach a limit if it stays in its
+ *     current state. A WAL limit counts only while the slot is stuck, which means that its consumer
+ *     is failing to catch up. A time limit counts only while the slot is inactive. The value is
+ *     infinity if the slot is not stuck and no time limit is counting down, and null if it is
+ *     unknown. Use this figure for paging.
  * @param limit the limit that is reached first; null if unknown
  * @param lowConfidence whether the server's rate of WAL has been observed for less than a day
- * @param batchExceedsRoom whether the WAL that the server wrote in the busiest hour of the last day exceeds the slot's remaining headroom in bytes
+ * @param batchExceedsRoom whether the WAL that the server wrote in the busiest hour of the last day
+ *     exceeds the slot's remaining headroom in bytes
  */
 public record Forecast(
     @Nullable Double outageBudgetSeconds,

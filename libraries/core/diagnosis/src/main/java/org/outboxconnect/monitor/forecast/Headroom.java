@@ -12,9 +12,12 @@ import org.outboxconnect.monitor.sample.Surroundings;
 import org.outboxconnect.monitor.sample.WalDirectory;
 
 /**
- * How far a slot is from the limits that would invalidate it, remove it or stop its server. Some limits are measured in bytes of WAL, and others in the time for which the slot is inactive. This record holds the nearest known limit of each kind.
+ * How far a slot is from the limits that would invalidate it, remove it or stop its server. Some
+ * limits are measured in bytes of WAL, and others in the time for which the slot is inactive. This
+ * record holds the nearest known limit of each kind.
  *
- * @param room the headroom in bytes of WAL; null if no limit in bytes is known, although one may exist
+ * @param room the headroom in bytes of WAL; null if no limit in bytes is known, although one may
+ *     exist
  * @param time the time until the slot is invalidated or removed for being inactive; null if there
  *     is no such limit
  */
@@ -33,7 +36,8 @@ public record Headroom(@Nullable Room room, @Nullable Time time) {
    *
    * @param limit which limit it is
    * @param left how long the slot may stay without a consumer from now on; never negative
-   * @param running whether {@code left} is counting down, which is the case while the slot is inactive
+   * @param running whether {@code left} is counting down, which is the case while the slot is
+   *     inactive
    */
   public record Time(Limit limit, Duration left, boolean running) {}
 

@@ -11,12 +11,16 @@ import java.util.OptionalDouble;
  * history, the forecast is the shorter of two estimates:
  *
  * <ul>
- *   <li>The first estimate ({@link #replay}) assumes that the server will write as much WAL in each coming minute as it did in the same minute one day earlier. This estimate anticipates nightly and hourly batch jobs. In one example with a nightly job, it gave 4 hours of warning, whereas the second estimate alone gave only 7 minutes.
+ *   <li>The first estimate ({@link #replay}) assumes that the server will write as much WAL in each
+ *       coming minute as it did in the same minute one day earlier. This estimate anticipates
+ *       nightly and hourly batch jobs. In one example with a nightly job, it gave 4 hours of
+ *       warning, whereas the second estimate alone gave only 7 minutes.
  *   <li>The second estimate assumes that the mean rate of the last hour continues. It is needed to
  *       detect a change in load.
  * </ul>
  *
- * <p>With less than 24 hours of history, the forecast has low confidence. It then uses the mean rate of the last 5 minutes or the mean rate of the whole history, whichever is higher.
+ * <p>With less than 24 hours of history, the forecast has low confidence. It then uses the mean
+ * rate of the last 5 minutes or the mean rate of the whole history, whichever is higher.
  */
 public final class WalLoad {
 
@@ -86,7 +90,9 @@ public final class WalLoad {
     if (day == 0) {
       return Double.POSITIVE_INFINITY;
     }
-    // Count the whole days first, and then the minutes for the remaining bytes. Subtracting 1 ensures that at least 1 byte remains, as minutesUntil requires, even if "room" is an exact multiple of one day's WAL.
+    // Count the whole days first, and then the minutes for the remaining bytes. Subtracting 1
+    // ensures that at least 1 byte remains, as minutesUntil requires, even if "room" is an exact
+    // multiple of one day's WAL.
     long wholeDays = (room - 1) / day;
     return (wholeDays * DAY + minutesUntil(room - wholeDays * day)) * MINUTE_SECONDS;
   }

@@ -8,7 +8,8 @@ import java.util.OptionalLong;
 import org.outboxconnect.monitor.sample.Lsn;
 
 /**
- * Records the server's end of WAL at each full minute of the last 24 hours. The recorded positions take 11 kB of memory. If the monitor was down for some minutes, the positions for those minutes
+ * Records the server's end of WAL at each full minute of the last 24 hours. The recorded positions
+ * take 11 kB of memory. If the monitor was down for some minutes, the positions for those minutes
  * are interpolated linearly.
  */
 final class MinutePositions {
@@ -90,7 +91,9 @@ final class MinutePositions {
   }
 
   /**
-   * Restores the positions that were saved before a monitor restart. The next call of {@link #add} fills in the minutes that have passed since then. It interpolates between the last saved position and the position that it is given.
+   * Restores the positions that were saved before a monitor restart. The next call of {@link #add}
+   * fills in the minutes that have passed since then. It interpolates between the last saved
+   * position and the position that it is given.
    */
   void restore(Instant oldestMinute, long[] positions) {
     long minute = oldestMinute.toEpochMilli() / MINUTE_MILLIS;

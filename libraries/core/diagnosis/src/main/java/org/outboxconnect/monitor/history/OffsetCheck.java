@@ -14,7 +14,9 @@ import org.outboxconnect.monitor.sample.SlotSample;
  * <p>Comparing the two values of one poll would cause false alarms. A poll first reads the end of
  * WAL, and then reads the offset. Between the two reads, the server can write more WAL, and a
  * healthy connector can advance into that new WAL. The check therefore compares the current end of
- * WAL with the offset of the previous poll, which was read earlier. An offset that is lower than in the previous poll has been reset. The check then forgets that an earlier offset was beyond the end of WAL.
+ * WAL with the offset of the previous poll, which was read earlier. An offset that is lower than in
+ * the previous poll has been reset. The check then forgets that an earlier offset was beyond the
+ * end of WAL.
  */
 final class OffsetCheck {
 

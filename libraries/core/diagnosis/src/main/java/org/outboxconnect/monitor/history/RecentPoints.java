@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 final class RecentPoints {
 
   /**
-   * How long points are kept. To detect a trend, the last 15 minutes are compared with the 15 minutes before them, so 30 minutes are needed.
+   * How long points are kept. To detect a trend, the last 15 minutes are compared with the 15
+   * minutes before them, so 30 minutes are needed.
    */
   private static final Duration WINDOW = Duration.ofMinutes(30);
 
@@ -76,7 +77,10 @@ final class RecentPoints {
    * them, without completing a transaction.
    *
    * <p>This method considers only the points since the number of decoded transactions last changed.
-   * Among them, it finds the first point at which {@link SlotPoint#spilled} has grown. That value counts both spilled and streamed bytes. The result is the time from that point to the newest point, or zero if the value has not grown. The time before that point does not count, because the server may have been idle then.
+   * Among them, it finds the first point at which {@link SlotPoint#spilled} has grown. That value
+   * counts both spilled and streamed bytes. The result is the time from that point to the newest
+   * point, or zero if the value has not grown. The time before that point does not count, because
+   * the server may have been idle then.
    */
   Duration spilling() {
     SlotPoint before = null;

@@ -17,7 +17,9 @@ import org.outboxconnect.monitor.sample.Lsn;
  * restart LSN, each with the time of its last change, and the time since which the slot has been
  * inactive.
  *
- * <p>The monitor does not observe a slot while the monitor is down. But if the slot still has the saved LSNs when the monitor starts again, the LSNs have not moved in the meantime, and the slot was not used. The saved times are then still correct.
+ * <p>The monitor does not observe a slot while the monitor is down. But if the slot still has the
+ * saved LSNs when the monitor starts again, the LSNs have not moved in the meantime, and the slot
+ * was not used. The saved times are then still correct.
  */
 record SavedHistory(Continuity server, MinutePositions minutes, Map<String, TrackedValues> slots) {
 

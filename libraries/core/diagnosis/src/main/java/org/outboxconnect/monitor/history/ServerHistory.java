@@ -22,14 +22,16 @@ import org.outboxconnect.monitor.sample.SlotSample;
 public final class ServerHistory implements LagSource {
 
   /**
-   * If a slot's confirmed position is at most this many bytes behind the end of WAL, all WAL counts as confirmed.
-   * This tolerance is needed because even an idle slot's confirmed position stays slightly behind
-   * the end of WAL. In measurements, the gap was 56 to 408 bytes.
+   * If a slot's confirmed position is at most this many bytes behind the end of WAL, all WAL counts
+   * as confirmed. This tolerance is needed because even an idle slot's confirmed position stays
+   * slightly behind the end of WAL. In measurements, the gap was 56 to 408 bytes.
    */
   public static final long RESIDUE_BYTES = 1_024;
 
   /**
-   * How far the monitor's clock may be set back without the history being dropped. After a smaller step back, the history keeps the time of its latest poll until the clock has passed that time again.
+   * How far the monitor's clock may be set back without the history being dropped. After a smaller
+   * step back, the history keeps the time of its latest poll until the clock has passed that time
+   * again.
    */
   private static final Duration CLOCK_STEP = Duration.ofMinutes(5);
 
@@ -198,9 +200,9 @@ public final class ServerHistory implements LagSource {
    * confirmed position. The lag is the time since that poll. On an idle server, the WAL stays at
    * the confirmed position, so the lag does not grow.
    *
-   * <p>The history keeps the WAL positions of the recent polls. For earlier times, it keeps only one position for each minute. If the confirmed position precedes all
-   * recorded positions, the result is the age of the oldest recorded minute, which is a lower bound
-   * of the real lag.
+   * <p>The history keeps the WAL positions of the recent polls. For earlier times, it keeps only
+   * one position for each minute. If the confirmed position precedes all recorded positions, the
+   * result is the age of the oldest recorded minute, which is a lower bound of the real lag.
    */
   @Override
   public Optional<Duration> lag(Lsn confirmed, Lsn head, Instant now) {

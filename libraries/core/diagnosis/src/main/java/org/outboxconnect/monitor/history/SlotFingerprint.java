@@ -13,18 +13,19 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.SlotStatistics;
 
 /**
- * The values from one poll of the monitor that help to recognize a slot. Comparing the fingerprints of two polls reveals whether the slot was dropped and recreated in between.
+ * The values from one poll of the monitor that help to recognize a slot. Comparing the fingerprints
+ * of two polls reveals whether the slot was dropped and recreated in between.
  *
- * <p>{@code pg_replication_slots}
- * shows neither a slot's age nor a unique ID. This class therefore relies on the slot's decoding
- * statistics, which are reset when the slot is recreated. On PostgreSQL 17 and later, that reset is
- * immediate.
+ * <p>{@code pg_replication_slots} shows neither a slot's age nor a unique ID. This class therefore
+ * relies on the slot's decoding statistics, which are reset when the slot is recreated. On
+ * PostgreSQL 17 and later, that reset is immediate.
  *
  * <p>The statistics also start over in two other cases, which must not be mistaken for a recreated
  * slot:
  *
  * <ul>
- *   <li>Someone has reset the statistics manually. This class recognizes a manual reset because the server records its time.
+ *   <li>Someone has reset the statistics manually. This class recognizes a manual reset because the
+ *       server records its time.
  *   <li>The server has crashed. The postmaster can survive a crash, so the server's start time does
  *       not always change. This class therefore recognizes a crash by two other signs. First, a
  *       crash resets all statistics, including those of the archiver and the tables. Second, a
@@ -33,7 +34,8 @@ import org.outboxconnect.monitor.sample.SlotStatistics;
  * </ul>
  *
  * @param startedAt when the server started; null if unknown
- * @param statistics the slot's decoding statistics; null if unknown. They are also null before PostgreSQL 17, because those versions do not reset them immediately when a slot is recreated
+ * @param statistics the slot's decoding statistics; null if unknown. They are also null before
+ *     PostgreSQL 17, because those versions do not reset them immediately when a slot is recreated
  * @param countedSince when all of the server's statistics were last reset; null if unknown
  * @param confirmed the slot's confirmed LSN; null for a physical slot
  * @param keptFrom the LSN of the oldest WAL that the slot retains; null if the slot retains no WAL
@@ -73,7 +75,9 @@ record SlotFingerprint(
   }
 
   /**
-   * Whether the slot was recreated since the previous poll, and may have skipped events as a result. This method returns false if the old slot had already lost its WAL, because recreating such a slot is the normal repair.
+   * Whether the slot was recreated since the previous poll, and may have skipped events as a
+   * result. This method returns false if the old slot had already lost its WAL, because recreating
+   * such a slot is the normal repair.
    */
   boolean isRecreatedSince(SlotFingerprint before) {
     return startedAt != null

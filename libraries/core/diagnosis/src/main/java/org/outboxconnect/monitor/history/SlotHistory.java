@@ -67,7 +67,8 @@ public final class SlotHistory {
     if (slot.use().active()) {
       lastSilence = silent();
     } else if (confirmedFlat().compareTo(inactive()) <= 0) {
-      // The slot has advanced although it was not seen active, so it was used between two polls. lastSilence describes an earlier connection, and is out of date.
+      // The slot has advanced although it was not seen active, so it was used between two polls.
+      // lastSilence describes an earlier connection, and is out of date.
       lastSilence = Duration.ZERO;
     }
     ConnectSample connector = sample.connectors().get(slot.name());
@@ -164,7 +165,10 @@ public final class SlotHistory {
     return marks.unused.ageIf(true, lastLook);
   }
 
-  /** How long ago a poll found that the slot had been dropped and recreated since the previous poll; empty if no poll has found that. */
+  /**
+   * How long ago a poll found that the slot had been dropped and recreated since the previous poll;
+   * empty if no poll has found that.
+   */
   public Optional<Duration> sinceMadeAnew() {
     return Optional.ofNullable(recreatedAt).map(then -> Duration.between(then, lastLook));
   }
@@ -221,12 +225,18 @@ public final class SlotHistory {
     return marks.growing.ageIf(true, lastLook);
   }
 
-  /** Whether the retained WAL is growing. That is the case if its minimum during the last {@code time} exceeds its maximum during the equally long period before. */
+  /**
+   * Whether the retained WAL is growing. That is the case if its minimum during the last {@code
+   * time} exceeds its maximum during the equally long period before.
+   */
   public boolean retainedGrows(Duration time) {
     return grows(SlotPoint::retained, time);
   }
 
-  /** Whether the lag is growing. That is the case if its minimum during the last {@code time} exceeds its maximum during the equally long period before. */
+  /**
+   * Whether the lag is growing. That is the case if its minimum during the last {@code time}
+   * exceeds its maximum during the equally long period before.
+   */
   public boolean behindGrows(Duration time) {
     return grows(SlotPoint::behind, time);
   }

@@ -20,7 +20,11 @@ import org.outboxconnect.monitor.sample.WalStatus;
 final class TrackedValues {
 
   /**
-   * How long PostgreSQL's statistics can take to count an insert into the outbox table. The monitor concludes that rows are waiting if the count of inserts rises after the consumer's last confirmation. However, the consumer can confirm an insert before the statistics count it. The count then rises although no row is waiting. The monitor therefore ignores a rise within this time after a confirmation.
+   * How long PostgreSQL's statistics can take to count an insert into the outbox table. The monitor
+   * concludes that rows are waiting if the count of inserts rises after the consumer's last
+   * confirmation. However, the consumer can confirm an insert before the statistics count it. The
+   * count then rises although no row is waiting. The monitor therefore ignores a rise within this
+   * time after a confirmation.
    */
   private static final Duration STATISTICS_DELAY = Duration.ofSeconds(60);
 
@@ -56,16 +60,24 @@ final class TrackedValues {
   /** Whether the slot retained clearly more WAL than {@link #retainedBaseline}. */
   final LastChange<Boolean> growing = new LastChange<>();
 
-  /** The LSN that the consumer has confirmed, or null if no unconfirmed WAL follows that LSN. The age of a non-null value shows how long WAL has waited without any confirmation. */
+  /**
+   * The LSN that the consumer has confirmed, or null if no unconfirmed WAL follows that LSN. The
+   * age of a non-null value shows how long WAL has waited without any confirmation.
+   */
   final LastChange<Lsn> outstanding = new LastChange<>();
 
   /** Whether the slot was inactive while Kafka Connect reported its connector as running. */
   final LastChange<Boolean> unused = new LastChange<>();
 
   /**
-   * Tracks how long a standby has seemed to lack a usable copy of a failover slot. A failover slot is a logical slot that PostgreSQL copies to standbys. This field is meaningful only if the tracked slot is the physical slot through which the standby replicates.
- *
- * <p>The value is null unless the copy seems to be missing or unusable. In that case, the value is the physical slot's catalog_xmin, or 0 if that slot has none. A healthy standby can look faulty while its catalog_xmin is still catching up with the primary's. Storing the catalog_xmin makes the measured time start again whenever the catalog_xmin changes.
+   * Tracks how long a standby has seemed to lack a usable copy of a failover slot. A failover slot
+   * is a logical slot that PostgreSQL copies to standbys. This field is meaningful only if the
+   * tracked slot is the physical slot through which the standby replicates.
+   *
+   * <p>The value is null unless the copy seems to be missing or unusable. In that case, the value
+   * is the physical slot's catalog_xmin, or 0 if that slot has none. A healthy standby can look
+   * faulty while its catalog_xmin is still catching up with the primary's. Storing the catalog_xmin
+   * makes the measured time start again whenever the catalog_xmin changes.
    */
   final LastChange<Long> unsynced = new LastChange<>();
 

@@ -23,8 +23,10 @@ public final class Unpublished {
 
   /**
    * Returns the age of the oldest waiting event, including fallback rows.
- * @param outbox the data that the latest poll has read about the outbox
- * @param slot the history of the outbox's slot; null if the outbox uses no slot, or its slot is missing
+   *
+   * @param outbox the data that the latest poll has read about the outbox
+   * @param slot the history of the outbox's slot; null if the outbox uses no slot, or its slot is
+   *     missing
    * @return zero if none is waiting; empty if unknown
    */
   public static Optional<Duration> oldest(OutboxSample outbox, @Nullable SlotHistory slot) {
@@ -39,7 +41,9 @@ public final class Unpublished {
       case RETAINED ->
           behind.map(age -> kept.filter(other -> other.compareTo(age) > 0).orElse(age));
       case TRANSIENT -> Stream.concat(kept.stream(), behind.stream()).max(naturalOrder());
-      // In the mode WAL_MESSAGE, events are logical decoding messages. In the mode CDC, they can be such messages too, because that mode stands for any write mode. The age of a message is unknown, and only the age of fallback rows is
+      // In the mode WAL_MESSAGE, events are logical decoding messages. In the mode CDC, they can be
+      // such messages too, because that mode stands for any write mode. The age of a message is
+      // unknown, and only the age of fallback rows is
       // known. If there are no fallback rows, the result is unknown rather than zero, because a
       // message may still be waiting.
       case WAL_MESSAGE, CDC -> kept.filter(age -> !age.isZero());
@@ -47,8 +51,10 @@ public final class Unpublished {
   }
 
   /**
-   * Returns the age of the oldest event that waits for the relay to read it from the slot, or from the table if the outbox is polled. Fallback rows do not count. The age is normally the relay's delay in the view {@code outbox_status}. If the view reports no progress of the relay, the
-   * way to find the age depends on the write mode:
+   * Returns the age of the oldest event that waits for the relay to read it from the slot, or from
+   * the table if the outbox is polled. Fallback rows do not count. The age is normally the relay's
+   * delay in the view {@code outbox_status}. If the view reports no progress of the relay, the way
+   * to find the age depends on the write mode:
    *
    * <ul>
    *   <li>{@code RETAINED} rows stay in the table, so their age is read from the table.
@@ -59,12 +65,15 @@ public final class Unpublished {
    * </ul>
    *
    * @param outbox the data that the latest poll has read about the outbox
- * @param slot the history of the outbox's slot; null if the outbox uses no slot, or its slot is missing
+   * @param slot the history of the outbox's slot; null if the outbox uses no slot, or its slot is
+   *     missing
    * @return zero if none is waiting; empty if unknown
    */
   public static Optional<Duration> behindSlot(OutboxSample outbox, @Nullable SlotHistory slot) {
     if (outbox.progress().isPresent()) {
-      // The view reports one delay for the whole outbox. In two cases, the given slot may not be the cause of that delay. First, a sharded outbox has several slots, and its delay is that of the slowest
+      // The view reports one delay for the whole outbox. In two cases, the given slot may not be
+      // the cause of that delay. First, a sharded outbox has several slots, and its delay is that
+      // of the slowest
       // shard. Second, the delay includes held events, which do not wait for the slot. In both
       // cases, cap the delay at the time since the relay last confirmed a new position to this
       // slot.

@@ -31,7 +31,8 @@ import org.outboxconnect.monitor.watch.ServerAccess;
  * the rules about trends do not apply. The commands that the findings recommend contain no URLs of
  * the database or of Kafka Connect, because the caller adds the URLs that it uses.
  *
- * @param look the data that the check has read from the database, with the assessments of the slots and outboxes
+ * @param look the data that the check has read from the database, with the assessments of the slots
+ *     and outboxes
  * @param findings everything that is wrong
  */
 public record Checkup(Look look, List<Finding> findings) {

@@ -20,7 +20,9 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
  * which the slot could be looked up. This class infers the slot from the table's own publication
  * instead. A table's <i>own publication</i> is a publication that lists that table and no other.
  *
- * <p>If the slot or the publication is dropped, that inference can fail. This class then uses the slot and the publication that it found in the previous poll, so that the monitor still expects both, and raises an alert for the missing one. Not thread-safe.
+ * <p>If the slot or the publication is dropped, that inference can fail. This class then uses the
+ * slot and the publication that it found in the previous poll, so that the monitor still expects
+ * both, and raises an alert for the missing one. Not thread-safe.
  */
 final class OneTableOutboxes {
   private List<OutboxWatch> previous = List.of();
@@ -41,7 +43,8 @@ final class OneTableOutboxes {
   }
 
   /**
-   * Adds the one-table outboxes to a sample. {@code captures} maps the name of each slot to the settings that decide what its Debezium connector reads, such as the publication.
+   * Adds the one-table outboxes to a sample. {@code captures} maps the name of each slot to the
+   * settings that decide what its Debezium connector reads, such as the publication.
    */
   ServerSample addTo(ServerSample sample, Map<String, Capture> captures) {
     List<OutboxSample> all = new ArrayList<>(sample.outboxes());
@@ -66,7 +69,9 @@ final class OneTableOutboxes {
   }
 
   /**
-   * Whether a full installation may have taken over the slot of {@code configured}, a one-table outbox from the monitor's configuration. That is the case if an outbox of a full installation uses the slot, or if a full installation exists but its status could not be read.
+   * Whether a full installation may have taken over the slot of {@code configured}, a one-table
+   * outbox from the monitor's configuration. That is the case if an outbox of a full installation
+   * uses the slot, or if a full installation exists but its status could not be read.
    */
   private static boolean mayBeAdopted(OutboxSample configured, ServerSample sample) {
     return (sample.discovery().installed() && sample.discovery().outboxes().hasFailed())

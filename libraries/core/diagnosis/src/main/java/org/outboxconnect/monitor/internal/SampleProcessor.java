@@ -95,8 +95,11 @@ public final class SampleProcessor {
 
   /**
    * Adds the WAL written since the previous sample to the total.
- * @param now the end of the WAL in the current sample
- * @param broken true if the history has just been discarded, for example because the server was restored or replaced. The previous sample then cannot be compared with the current one, so nothing is added.
+   *
+   * @param now the end of the WAL in the current sample
+   * @param broken true if the history has just been discarded, for example because the server was
+   *     restored or replaced. The previous sample then cannot be compared with the current one, so
+   *     nothing is added.
    */
   private void count(Lsn now, boolean broken) {
     Lsn before = head;
@@ -117,7 +120,9 @@ public final class SampleProcessor {
   }
 
   /**
-   * Diagnoses an outbox. If this poll could not read the outbox's status, {@code outbox} holds the status from an earlier poll. The result then has the diagnoses for that outdated status, but omits the age of the oldest unpublished event.
+   * Diagnoses an outbox. If this poll could not read the outbox's status, {@code outbox} holds the
+   * status from an earlier poll. The result then has the diagnoses for that outdated status, but
+   * omits the age of the oldest unpublished event.
    */
   private OutboxStatus status(
       OutboxSample outbox, List<SlotAssessment> slots, ServerSample sample) {

@@ -128,9 +128,13 @@ record OutboxTable(String schema, String table) {
    * Counts the rows whose {@code published_at} is null. The rows are read oldest first, because the
    * age of the oldest row matters most.
    *
-   * <p>The monitor uses this method only where a null in {@code published_at} proves that the row is waiting. That is true of two kinds of outbox. The first kind has a polling relay, which sets {@code published_at} on each row that it publishes.
- *
- * <p>The second kind uses the write mode {@code TRANSIENT} or {@code WAL_MESSAGE}. These modes normally leave no rows, and {@code outbox_write} sets {@code published_at} even on the row that it inserts and deletes at once. In such an outbox, only the fallback rows have a null.
+   * <p>The monitor uses this method only where a null in {@code published_at} proves that the row
+   * is waiting. That is true of two kinds of outbox. The first kind has a polling relay, which sets
+   * {@code published_at} on each row that it publishes.
+   *
+   * <p>The second kind uses the write mode {@code TRANSIENT} or {@code WAL_MESSAGE}. These modes
+   * normally leave no rows, and {@code outbox_write} sets {@code published_at} even on the row that
+   * it inserts and deletes at once. In such an outbox, only the fallback rows have a null.
    *
    * @param status the outbox's row in {@code outbox_status}; null if no registry lists the outbox
    */

@@ -168,7 +168,10 @@ final class RegistryProbe {
             home.roleSuffix(),
             row.has("unfinished_check") ? row.textOrNull("unfinished_check") : null);
     // Decide whether to watch the outbox as CDC or as polled. If the registry lists the kind of
-    // relay as "cdc" or "polling", use that kind. An outbox of the kind "unknown" counts as CDC if its table is in the publication. An outbox of the kind "switching" counts as CDC if its table is in the publication and its slot exists. In the remaining cases, the outbox's rows are assumed to wait in the table, as
+    // relay as "cdc" or "polling", use that kind. An outbox of the kind "unknown" counts as CDC if
+    // its table is in the publication. An outbox of the kind "switching" counts as CDC if its table
+    // is in the publication and its slot exists. In the remaining cases, the outbox's rows are
+    // assumed to wait in the table, as
     // with polling.
     boolean cdc =
         status.isCdc()

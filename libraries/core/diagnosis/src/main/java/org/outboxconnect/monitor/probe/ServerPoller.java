@@ -101,9 +101,12 @@ public final class ServerPoller implements AutoCloseable {
   }
 
   /**
-   * Polls once. A poll consists of several queries, called probes, whose results form a {@link ServerSample}. If the probe that reads the slots fails, the poll returns no sample. The failure of any other probe does not affect the rest of the sample.
+   * Polls once. A poll consists of several queries, called probes, whose results form a {@link
+   * ServerSample}. If the probe that reads the slots fails, the poll returns no sample. The failure
+   * of any other probe does not affect the rest of the sample.
    *
-   * @param lags provides the age of the oldest WAL that a slot has not confirmed. An outbox row that is older than that WAL is taken to be published, and does not count as waiting
+   * @param lags provides the age of the oldest WAL that a slot has not confirmed. An outbox row
+   *     that is older than that WAL is taken to be published, and does not count as waiting
    */
   public Reading<ServerSample> poll(LagSource lags) {
     if (server.isStore()) {
@@ -224,8 +227,10 @@ public final class ServerPoller implements AutoCloseable {
   }
 
   /**
-   * Returns the age of the oldest WAL that a slot has not confirmed. To count the events that are still waiting, a query compares this age with the current age of the outbox's rows. Both ages must refer to the same moment, so this method
-   * measures the WAL's age at the current time, not at the start of the poll.
+   * Returns the age of the oldest WAL that a slot has not confirmed. To count the events that are
+   * still waiting, a query compares this age with the current age of the outbox's rows. Both ages
+   * must refer to the same moment, so this method measures the WAL's age at the current time, not
+   * at the start of the poll.
    */
   private Optional<Duration> lag(String name, PositionedSlots slots, LagSource lags) {
     return slots.slots().stream()

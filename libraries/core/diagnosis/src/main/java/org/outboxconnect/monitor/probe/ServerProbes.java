@@ -65,7 +65,9 @@ final class ServerProbes {
    * checks can show this:
    *
    * <ul>
-   *   <li>Too few standbys are streaming. This check applies only if the {@code synchronous_commit} setting of the monitor's own role waits for standbys. The services may use a different setting, so the check can miss that their commits are blocked.
+   *   <li>Too few standbys are streaming. This check applies only if the {@code synchronous_commit}
+   *       setting of the monitor's own role waits for standbys. The services may use a different
+   *       setting, so the check can miss that their commits are blocked.
    *   <li>A COMMIT of any session has taken ten seconds, and is waiting for a standby. This check
    *       does not depend on the monitor's {@code synchronous_commit}, and also detects a standby
    *       that is connected but stuck.
@@ -111,7 +113,9 @@ final class ServerProbes {
 
   /**
    * Reads the open transactions that have a transaction ID, in all databases. Without {@code
-   * pg_read_all_stats}, the server shows the IDs of other roles' transactions but not when they began. The oldest transaction cannot be determined then, so this method throws if that privilege is missing.
+   * pg_read_all_stats}, the server shows the IDs of other roles' transactions but not when they
+   * began. The oldest transaction cannot be determined then, so this method throws if that
+   * privilege is missing.
    */
   static OpenTransactions writers(Session session) throws SQLException {
     // Check the privilege first. Without this check, a missing privilege would be reported only
@@ -217,7 +221,10 @@ final class ServerProbes {
    * this method if it is configured to write a message instead of noting the end of the WAL. Even a
    * read-only session may write such a message.
    *
-   * <p>The canary waits until the connector has confirmed the returned LSN. That LSN has to be the message's, and not that of the commit that follows the message. A connector that has processed the message may confirm a position before the end of the transaction. The canary would then keep waiting for the commit's LSN, although the message has arrived.
+   * <p>The canary waits until the connector has confirmed the returned LSN. That LSN has to be the
+   * message's, and not that of the commit that follows the message. A connector that has processed
+   * the message may confirm a position before the end of the transaction. The canary would then
+   * keep waiting for the commit's LSN, although the message has arrived.
    *
    * <p>The commit does not wait for a synchronous standby, so that a missing standby does not stall
    * the poll.

@@ -81,14 +81,17 @@ final class Session implements AutoCloseable {
   }
 
   /**
-   * Runs one of the monitor's queries, which is called a {@link Probe}. If the query fails, this method does not throw. The returned {@link Reading} holds either the query's result or the reason for the failure.
+   * Runs one of the monitor's queries, which is called a {@link Probe}. If the query fails, this
+   * method does not throw. The returned {@link Reading} holds either the query's result or the
+   * reason for the failure.
    */
   <T> Reading<T> ask(Probe<T> probe) {
     return ask(probe, "pg_monitor");
   }
 
   /**
-   * Runs a query like {@link #ask(Probe)}. If the server denies access, the returned reading suggests granting the given privilege.
+   * Runs a query like {@link #ask(Probe)}. If the server denies access, the returned reading
+   * suggests granting the given privilege.
    */
   <T> Reading<T> ask(Probe<T> probe, String privilege) {
     if (isClosed()) {

@@ -15,10 +15,13 @@ import org.outboxconnect.monitor.sample.SlotSample;
  * a standby, and needs no privilege. Without {@code pg_read_all_stats}, however, the server hides
  * the walsenders.
  *
- * <p>The <em>head</em> is the server's end of WAL. On a standby, the head is the greater of the last received LSN and the last replayed LSN. The received LSN alone would not be enough, for two reasons. A standby that does not stream WAL has no received LSN. And just after a standby has started, its received LSN can be behind its replayed LSN.
+ * <p>The <em>head</em> is the server's end of WAL. On a standby, the head is the greater of the
+ * last received LSN and the last replayed LSN. The received LSN alone would not be enough, for two
+ * reasons. A standby that does not stream WAL has no received LSN. And just after a standby has
+ * started, its received LSN can be behind its replayed LSN.
  *
- * <p>On Amazon Aurora, {@code pg_current_wal_lsn()} fails unless logical replication is enabled.
- * If the function fails, the position of the last checkpoint is used as the head.
+ * <p>On Amazon Aurora, {@code pg_current_wal_lsn()} fails unless logical replication is enabled. If
+ * the function fails, the position of the last checkpoint is used as the head.
  */
 final class SlotsProbe implements Probe<PositionedSlots> {
 
@@ -30,7 +33,8 @@ final class SlotsProbe implements Probe<PositionedSlots> {
           new GatedColumn("two_phase", "bool", Map.of(140000, "sl.two_phase")),
           new GatedColumn(
               "two_phase_at", "numeric", Map.of(180000, "sl.two_phase_at - '0/0'::pg_lsn")),
-          // Read this column only on PostgreSQL 17 and later. PostgreSQL 16 has the column too, but sets it after any invalidation, not only after a recovery conflict.
+          // Read this column only on PostgreSQL 17 and later. PostgreSQL 16 has the column too, but
+          // sets it after any invalidation, not only after a recovery conflict.
           new GatedColumn("conflicting", "bool", Map.of(170000, "sl.conflicting")),
           new GatedColumn(
               "inactive_age",

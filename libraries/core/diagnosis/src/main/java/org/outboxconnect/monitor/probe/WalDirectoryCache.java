@@ -45,7 +45,9 @@ final class WalDirectoryCache {
   }
 
   /**
-   * Discards the cached result. This method is called when the database connection is closed, because the next connection may reach another server. The next measurement is not brought forward, so the size stays unknown until the current interval has passed.
+   * Discards the cached result. This method is called when the database connection is closed,
+   * because the next connection may reach another server. The next measurement is not brought
+   * forward, so the size stays unknown until the current interval has passed.
    */
   void forget() {
     if (last != null) {

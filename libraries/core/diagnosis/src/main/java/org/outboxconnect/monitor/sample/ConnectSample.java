@@ -13,9 +13,12 @@ import org.jspecify.annotations.Nullable;
  * @param tasks its tasks
  * @param committed the offset that Connect has stored; null if unknown. A connector normally
  *     confirms only stored offsets to its slot, so a slot that is ahead of this offset may have
- *     skipped events. The value is also null if the connector's setting {@code lsn.flush.mode} lets the JDBC driver confirm positions by itself, because the slot can then be ahead without having skipped anything
+ *     skipped events. The value is also null if the connector's setting {@code lsn.flush.mode} lets
+ *     the JDBC driver confirm positions by itself, because the slot can then be ahead without
+ *     having skipped anything
  * @param rivals other connectors that name the same slot
- * @param capture the settings that decide what Debezium's {@code PostgresConnector} captures; null if they are unknown, or if the connector belongs to Outbox Connect
+ * @param capture the settings that decide what Debezium's {@code PostgresConnector} captures; null
+ *     if they are unknown, or if the connector belongs to Outbox Connect
  * @param url the URL of the worker that answered, without a user name or password; null if unknown
  * @param failure why the connector or a task has failed, in a text that contains no event payload;
  *     null if unknown
@@ -38,7 +41,8 @@ public record ConnectSample(
 
   /**
    * The state that the monitor uses instead of {@link #RUNNING} if the task's worker doesn't
-   * answer. Connect's own report is not reliable in that case: after a worker has left the cluster, Connect reports that worker's tasks as running until they are given to another worker.
+   * answer. Connect's own report is not reliable in that case: after a worker has left the cluster,
+   * Connect reports that worker's tasks as running until they are given to another worker.
    */
   public static final String UNKNOWN = "UNKNOWN";
 

@@ -13,8 +13,11 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
  * @param publication whether the outbox's publication exists, includes its table and publishes
  *     inserts
  * @param statistics PostgreSQL's statistics of the outbox table
- * @param waiting the rows of the outbox table that wait for the relay. The write modes {@code TRANSIENT} and {@code WAL_MESSAGE} normally leave no rows in the table, so in those modes the waiting rows are the fallback rows
- * @param status the outbox's last known row in the view {@code outbox_status}; null if the outbox has no row in that view
+ * @param waiting the rows of the outbox table that wait for the relay. The write modes {@code
+ *     TRANSIENT} and {@code WAL_MESSAGE} normally leave no rows in the table, so in those modes the
+ *     waiting rows are the fallback rows
+ * @param status the outbox's last known row in the view {@code outbox_status}; null if the outbox
+ *     has no row in that view
  */
 public record OutboxSample(
     OutboxWatch watch,
@@ -45,7 +48,8 @@ public record OutboxSample(
   }
 
   /**
-   * Whether the monitor expects the outbox's slots to exist, even if its setting {@code slots.expected} does not list them.
+   * Whether the monitor expects the outbox's slots to exist, even if its setting {@code
+   * slots.expected} does not list them.
    */
   public boolean needsItsSlots() {
     return status != null || isOneTable();

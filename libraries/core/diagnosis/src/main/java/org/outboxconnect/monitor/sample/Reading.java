@@ -5,7 +5,9 @@ import static java.util.Objects.requireNonNull;
 import java.util.Optional;
 
 /**
- * The result of a <i>probe</i>, which is one of the monitor's queries. A reading holds either a value, or the reason why the value is missing. The monitor never takes a missing value as a sign of health.
+ * The result of a <i>probe</i>, which is one of the monitor's queries. A reading holds either a
+ * value, or the reason why the value is missing. The monitor never takes a missing value as a sign
+ * of health.
  *
  * @param <T> type of the value; immutable
  */
@@ -18,7 +20,8 @@ public sealed interface Reading<T> {
     /** The server's version is too old to provide the value. */
     NOT_ON_THIS_VERSION,
     /**
-     * The server returned an error, or the connection broke. {@link Unknown#detail} starts with PostgreSQL's SQLSTATE.
+     * The server returned an error, or the connection broke. {@link Unknown#detail} starts with
+     * PostgreSQL's SQLSTATE.
      */
     FAILED,
     /** The statement or a lock wait timed out. */
@@ -50,7 +53,8 @@ public sealed interface Reading<T> {
    * A reading that has no value.
    *
    * @param reason why the value is missing
-   * @param detail further information about the reason. For a missing privilege, it is the role to grant. For a failed query, it is the SQLSTATE and the server's error message
+   * @param detail further information about the reason. For a missing privilege, it is the role to
+   *     grant. For a failed query, it is the SQLSTATE and the server's error message
    * @param isUnreachable whether the server is down, refuses the login or is out of resources
    * @param <T> the type that a value would have
    */

@@ -12,7 +12,8 @@ import org.outboxconnect.schema.internal.OutboxProblem;
  * @param table the table's quoted name, with its schema
  * @param relay {@code cdc}, {@code polling}, {@code switching} or {@code unknown}
  * @param slots the slot of each shard
- * @param messages whether the relay reads logical decoding messages. Only then can writers emit such messages
+ * @param messages whether the relay reads logical decoding messages. Only then can writers emit
+ *     such messages
  * @param maxEventAge an upper bound on the age of undelivered events; null if unknown
  * @param relayDelay like {@code maxEventAge}, but ignoring fallback rows and parked events. Events
  *     that wait behind a parked event still count. Null if unknown
@@ -30,7 +31,10 @@ import org.outboxconnect.schema.internal.OutboxProblem;
  *     it holds
  * @param roleSuffix the suffix of the installation's role names, such as {@code _shop} in {@code
  *     outbox_monitor_shop}; empty if the names have no suffix
- * @param unfinishedCheck the code of a problem that the relay is still checking for, such as {@code rows_missed}; null if no check is unfinished. A check stays unfinished while the relay has a backlog of rows to examine. The problem has then been neither found nor ruled out, and no action is needed
+ * @param unfinishedCheck the code of a problem that the relay is still checking for, such as {@code
+ *     rows_missed}; null if no check is unfinished. A check stays unfinished while the relay has a
+ *     backlog of rows to examine. The problem has then been neither found nor ruled out, and no
+ *     action is needed
  */
 public record RelayStatus(
     String home,
@@ -215,7 +219,9 @@ public record RelayStatus(
   }
 
   /**
-   * Whether the relay has read events from the slot but has parked or held them. If so, {@link #relayDelay} does not show how far the slot is behind. That delay includes held events, such as those behind a parked event, although the slot has already delivered them.
+   * Whether the relay has read events from the slot but has parked or held them. If so, {@link
+   * #relayDelay} does not show how far the slot is behind. That delay includes held events, such as
+   * those behind a parked event, although the slot has already delivered them.
    */
   public boolean holdsEvents() {
     return !isPolling()

@@ -19,7 +19,8 @@ import org.outboxconnect.internal.standby.StandbyCopy;
  * @param slots the server's slots, except temporary slots
  * @param around the rest of the server's state, such as its settings and its open transactions
  * @param outboxes the outboxes that the monitor watches in the database to which it is connected
- * @param connectors the state of each connector in Kafka Connect, by the name of the connector's slot
+ * @param connectors the state of each connector in Kafka Connect, by the name of the connector's
+ *     slot
  * @param discovery what the database reports about its outboxes and inboxes
  */
 public record ServerSample(

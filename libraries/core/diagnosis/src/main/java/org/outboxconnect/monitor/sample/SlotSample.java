@@ -65,7 +65,8 @@ public record SlotSample(
    *     catalogXminAge}; null if the slot has none
    * @param failoverXminAge the greatest age of a catalog_xmin among all failover slots of the
    *     server, including the slots that the monitor does not watch; null if there is none
-   * @param failoverReplayed for a physical slot, whether its standby has replayed the WAL up to the oldest restart_lsn of the server's failover slots; null if unknown
+   * @param failoverReplayed for a physical slot, whether its standby has replayed the WAL up to the
+   *     oldest restart_lsn of the server's failover slots; null if unknown
    */
   public record Holds(
       @Nullable Lsn restart,

@@ -7,11 +7,14 @@ import org.jspecify.annotations.Nullable;
  * Decoding statistics of one logical slot, counted since the slot was created. If the counters
  * decrease without a server restart, the slot was dropped and recreated under the same name.
  *
- * @param spilledTransactions the number of transactions that PostgreSQL wrote to disk during decoding, because they were too large for memory
- * @param spilledBytes the bytes written to disk for those transactions. The number already rises while such a transaction is still open
+ * @param spilledTransactions the number of transactions that PostgreSQL wrote to disk during
+ *     decoding, because they were too large for memory
+ * @param spilledBytes the bytes written to disk for those transactions. The number already rises
+ *     while such a transaction is still open
  * @param streamedBytes bytes that were streamed to the slot's reader while their transaction was
  *     still open
- * @param totalTransactions the number of transactions that were decoded and handed to the slot's output plugin
+ * @param totalTransactions the number of transactions that were decoded and handed to the slot's
+ *     output plugin
  * @param totalBytes the size of the transactions that {@code totalTransactions} counts
  * @param reset when the statistics were reset manually; null if never
  */

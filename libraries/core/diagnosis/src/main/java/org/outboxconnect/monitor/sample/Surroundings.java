@@ -14,7 +14,8 @@ import java.util.Map;
  * @param statistics each slot's decoding statistics
  * @param archiver the WAL archiver's statistics
  * @param walDirectory the size of the server's WAL
- * @param lacksStandbys whether commits are blocked because too few synchronous standbys confirm them
+ * @param lacksStandbys whether commits are blocked because too few synchronous standbys confirm
+ *     them
  * @param copiesBytes the size of the safety copies in the polled database
  */
 public record Surroundings(

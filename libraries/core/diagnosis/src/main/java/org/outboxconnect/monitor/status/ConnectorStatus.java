@@ -11,7 +11,8 @@ import org.outboxconnect.monitor.sample.Reading;
  * @param connector the connector's name
  * @param server the configured name of the database server that the connector reads
  * @param slot the connector's slot; null for a polling connector
- * @param sample the connector's state in Kafka Connect, or the reason why that state could not be read
+ * @param sample the connector's state in Kafka Connect, or the reason why that state could not be
+ *     read
  * @param restarts how many restarts of the connector's tasks the monitor has requested
  * @param absentAt the URL of a worker that does not list this connector; null unless the connector
  *     is known to be absent
@@ -27,7 +28,8 @@ public record ConnectorStatus(
 
   /**
    * The placeholder for a connector name that is not known. The monitor can discover a cluster's
-   * connectors by itself. If that discovery has a problem, the monitor creates an additional {@code ConnectorStatus} to report the problem, and uses this placeholder as the connector's name.
+   * connectors by itself. If that discovery has a problem, the monitor creates an additional {@code
+   * ConnectorStatus} to report the problem, and uses this placeholder as the connector's name.
    */
   public static final String UNIDENTIFIED = "(unidentified)";
 

@@ -13,7 +13,10 @@ import org.outboxconnect.monitor.sample.RelayStatus;
 import org.outboxconnect.monitor.verdict.ConnectorRules;
 
 /**
- * Reports connectors that are missing. A connector counts as missing if Kafka Connect has no connector of the expected name, and nothing reads the connector's slot or, with polling, its outbox. The second condition is needed because the monitor may have been configured with a wrong name. The subject of the finding is the slot or outbox that nothing reads.
+ * Reports connectors that are missing. A connector counts as missing if Kafka Connect has no
+ * connector of the expected name, and nothing reads the connector's slot or, with polling, its
+ * outbox. The second condition is needed because the monitor may have been configured with a wrong
+ * name. The subject of the finding is the slot or outbox that nothing reads.
  */
 final class MissingConnectors {
 
@@ -36,7 +39,8 @@ final class MissingConnectors {
   }
 
   /**
-   * Whether one of this class's findings reports the connector as missing. Such a finding explains why the monitor cannot read the connector's state.
+   * Whether one of this class's findings reports the connector as missing. Such a finding explains
+   * why the monitor cannot read the connector's state.
    */
   boolean explains(ConnectorStatus connector) {
     return reported.contains(connector);
@@ -67,8 +71,10 @@ final class MissingConnectors {
    * Returns the missing connector that should read the slot. If {@code slot} is null, it returns
    * the missing polling connector.
    *
-   * <p>The candidates are the server's monitored connectors that are known to use this slot. A connector whose slot and state are both unknown is a candidate too, because it might use this slot. The method returns a candidate only if Kafka Connect has answered that none of the candidates exists.
-   * Otherwise, the result is empty.
+   * <p>The candidates are the server's monitored connectors that are known to use this slot. A
+   * connector whose slot and state are both unknown is a candidate too, because it might use this
+   * slot. The method returns a candidate only if Kafka Connect has answered that none of the
+   * candidates exists. Otherwise, the result is empty.
    */
   private Optional<ConnectorStatus> absent(String server, @Nullable String slot) {
     List<ConnectorStatus> candidates =

@@ -17,7 +17,8 @@ import org.outboxconnect.monitor.watch.OutboxMode;
  * @param oldestUnpublished an upper bound on the age of the outbox's undelivered events; null if
  *     unknown. If the relay does not report how far it has published, the value is only an
  *     estimate.
- * @param lateness the summary of the outbox's health. If something is wrong, the summary repeats the most severe diagnosis
+ * @param lateness the summary of the outbox's health. If something is wrong, the summary repeats
+ *     the most severe diagnosis
  * @param diagnoses everything that is wrong, most severe first
  */
 public record OutboxStatus(

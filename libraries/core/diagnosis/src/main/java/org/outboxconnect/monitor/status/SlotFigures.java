@@ -17,10 +17,14 @@ import org.outboxconnect.monitor.verdict.Absence;
  *     confirmed yet
  * @param pinnedBytes WAL that the slot's reader has confirmed, but that the server keeps because a
  *     transaction that began in that WAL is still open
- * @param safeBytes how many more bytes of WAL can be written before the server may remove WAL that the slot needs; negative if that point has been passed
+ * @param safeBytes how many more bytes of WAL can be written before the server may remove WAL that
+ *     the slot needs; negative if that point has been passed
  * @param silence the time since the slot's reader last sent a status update on its replication
- *     connection. This is the longer of two measurements. One is the server's, which uses the reader's timestamp in the update, and so includes any difference between the reader's clock and the server's. The other is the time for which the monitor has seen no new update
- * @param inactive how long the slot has been inactive, as reported by the server or as measured by the monitor
+ *     connection. This is the longer of two measurements. One is the server's, which uses the
+ *     reader's timestamp in the update, and so includes any difference between the reader's clock
+ *     and the server's. The other is the time for which the monitor has seen no new update
+ * @param inactive how long the slot has been inactive, as reported by the server or as measured by
+ *     the monitor
  * @param catalogXminAge the age, in transactions, of the oldest catalog row version that the slot
  *     retains
  * @param spilledBytes bytes written to disk to decode large transactions

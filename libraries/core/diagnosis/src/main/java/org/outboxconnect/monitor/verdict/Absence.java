@@ -7,14 +7,18 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.WalSender;
 
 /**
- * How long a slot's consumer has been silent or disconnected. The consumer is the connector or standby that reads the slot. A connected consumer is silent while it sends no status updates. While no consumer is connected, the slot is inactive.
+ * How long a slot's consumer has been silent or disconnected. The consumer is the connector or
+ * standby that reads the slot. A connected consumer is silent while it sends no status updates.
+ * While no consumer is connected, the slot is inactive.
  *
  * <p>The server's values for these two durations are precise, but have three limitations. They
  * start over when the server restarts. Only PostgreSQL 17 and later report how long a slot has been
  * inactive. And the time of a status update comes from the consumer's clock, which can differ from
  * the server's.
  *
- * <p>The monitor therefore also measures both durations itself, by comparing its successive polls. The true duration is at least as long as this measurement. So if the server reports a shorter duration, or none, the monitor uses its own measurement.
+ * <p>The monitor therefore also measures both durations itself, by comparing its successive polls.
+ * The true duration is at least as long as this measurement. So if the server reports a shorter
+ * duration, or none, the monitor uses its own measurement.
  *
  * @param silence time since the consumer's last status update; null if no consumer is connected, or
  *     if the monitor cannot see the walsender process that serves the consumer

@@ -13,7 +13,9 @@ import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * Formats the shell commands that a finding recommends to the operator. Each recommended step of a finding is called an <i>action</i>. The commands contain the real addresses and names, but no credentials.
+ * Formats the shell commands that a finding recommends to the operator. Each recommended step of a
+ * finding is called an <i>action</i>. The commands contain the real addresses and names, but no
+ * credentials.
  *
  * @param database the database's URL; empty if unknown
  * @param connector the connector to which the commands apply; null if unknown

@@ -180,9 +180,13 @@ public final class ConnectorRules {
   }
 
   /**
-   * Detects a connector whose offset is beyond the end of WAL. That can happen after a restore or a failover that has lost WAL.
- *
- * <p>Debezium's PostgresConnector discards every change below its offset, so it silently skips new events. For that connector, the finding stays for {@link #REMEMBERED} after the offset was last seen beyond the end of WAL. OutboxCdcSource resumes from the slot's position instead, so it is reported only while the offset is beyond the end of WAL and nothing reads the slot.
+   * Detects a connector whose offset is beyond the end of WAL. That can happen after a restore or a
+   * failover that has lost WAL.
+   *
+   * <p>Debezium's PostgresConnector discards every change below its offset, so it silently skips
+   * new events. For that connector, the finding stays for {@link #REMEMBERED} after the offset was
+   * last seen beyond the end of WAL. OutboxCdcSource resumes from the slot's position instead, so
+   * it is reported only while the offset is beyond the end of WAL and nothing reads the slot.
    */
   static Optional<Judgement> offsetBeyondWal(Situation now) {
     Optional<Duration> since = now.history().sinceOffsetBeyondWal();

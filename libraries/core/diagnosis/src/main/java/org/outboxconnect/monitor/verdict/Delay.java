@@ -8,7 +8,8 @@ import org.outboxconnect.monitor.sample.OutboxSample;
 /**
  * How far a relay is behind.
  *
- * @param time the length of the delay. The value is not exact: it is either an upper bound or an estimate
+ * @param time the length of the delay. The value is not exact: it is either an upper bound or an
+ *     estimate
  * @param includesFlush whether the delay includes the wait for Kafka Connect's next offset flush.
  *     With a worker's default settings, that wait lasts up to a minute, during which the events are
  *     already in Kafka.
@@ -26,7 +27,8 @@ record Delay(Duration time, boolean includesFlush) {
    * far the slot has advanced. The slot advances only when Kafka Connect flushes its offsets, so
    * the delay includes the wait for the next flush.
    *
-   * <p>This method recognizes Debezium's connector by two signs together: the outbox has a recent heartbeat, and the view does not name {@code OutboxCdcSource} as the outbox's relay.
+   * <p>This method recognizes Debezium's connector by two signs together: the outbox has a recent
+   * heartbeat, and the view does not name {@code OutboxCdcSource} as the outbox's relay.
    */
   static Optional<Delay> reported(OutboxSample outbox, Thresholds limits) {
     return outbox

@@ -47,7 +47,9 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
   }
 
   /**
-   * Returns the steps that an operator should take for a parked event. {@code id} is the event's ID. It is empty if the outbox's status was read with a database role that may not see event IDs.
+   * Returns the steps that an operator should take for a parked event. {@code id} is the event's
+   * ID. It is empty if the outbox's status was read with a database role that may not see event
+   * IDs.
    */
   private List<String> repairs(String id) {
     String list =
@@ -73,7 +75,11 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
   /**
    * Diagnoses events that the relay holds because it cannot write to their topic.
    *
-   * <p>An unwritable topic is one of the problems that an outbox's status can show. The monitor reports the other problems as findings of the kind {@code NEEDS_REPAIR}. If the connector has also failed or is missing, the monitor treats the {@code NEEDS_REPAIR} finding as the cause. That would be wrong for an unwritable topic, which does not make a connector fail or disappear. This method therefore uses the kind {@code PUBLISH_ERRORS}.
+   * <p>An unwritable topic is one of the problems that an outbox's status can show. The monitor
+   * reports the other problems as findings of the kind {@code NEEDS_REPAIR}. If the connector has
+   * also failed or is missing, the monitor treats the {@code NEEDS_REPAIR} finding as the cause.
+   * That would be wrong for an unwritable topic, which does not make a connector fail or disappear.
+   * This method therefore uses the kind {@code PUBLISH_ERRORS}.
    */
   private Optional<Diagnosis> topic() {
     OutboxProblem problem =

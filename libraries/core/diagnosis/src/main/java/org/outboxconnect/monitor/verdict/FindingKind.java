@@ -107,7 +107,8 @@ public enum FindingKind {
   /**
    * Whether a finding of this kind can be the cause of a finding of the other kind about the same
    * relay. Parked events never count as the effect of another finding, because they always need
-   * their own action. Parked events also never count as the cause of {@link #NO_RELAY}, which means that no relay polls the outbox.
+   * their own action. Parked events also never count as the cause of {@link #NO_RELAY}, which means
+   * that no relay polls the outbox.
    */
   public boolean explains(FindingKind other) {
     return CAUSES_FIRST.contains(this)
@@ -128,7 +129,8 @@ public enum FindingKind {
 
   /**
    * The name of this condition in {@code outboxctl doctor}. The name is normally the {@link #label}
-   * with hyphens instead of underscores. However, if a released version of {@code outboxctl} already uses another name for the condition, the condition keeps that name.
+   * with hyphens instead of underscores. However, if a released version of {@code outboxctl}
+   * already uses another name for the condition, the condition keeps that name.
    */
   public String rule() {
     return ruleName == null ? label().replace('_', '-') : ruleName;
@@ -150,8 +152,9 @@ public enum FindingKind {
   }
 
   /**
-   * Whether this kind of finding is about a slot's headroom. The headroom is the WAL that can still be written before the slot is invalidated or the disk is full. The monitor reports findings of these
-   * kinds only in its log and to webhooks, and leaves them out of its status and metrics.
+   * Whether this kind of finding is about a slot's headroom. The headroom is the WAL that can still
+   * be written before the slot is invalidated or the disk is full. The monitor reports findings of
+   * these kinds only in its log and to webhooks, and leaves them out of its status and metrics.
    * Prometheus raises the corresponding alerts with its own rules.
    */
   public boolean isAboutHeadroom() {

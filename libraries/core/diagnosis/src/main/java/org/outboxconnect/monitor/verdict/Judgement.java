@@ -17,9 +17,10 @@ import org.jspecify.annotations.Nullable;
  * @param evidence the measurements that support the verdict
  * @param cause the likely cause, as a sentence. The sentence may begin with the problem's impact on
  *     the events, in the form "impact: reason"
- * @param actions the steps that the operator should take, in order. There are at least three if the severity is {@link
- *     Severity#WARNING} or higher
- * @param kind the kind of finding, which selects the alert and the runbook; null if the slot is healthy
+ * @param actions the steps that the operator should take, in order. There are at least three if the
+ *     severity is {@link Severity#WARNING} or higher
+ * @param kind the kind of finding, which selects the alert and the runbook; null if the slot is
+ *     healthy
  * @param reason the text of {@code cause} without the part about the impact. Another finding, such
  *     as the one about late events, can state its own impact and then quote this text
  */

@@ -62,7 +62,9 @@ final class NonSlotWalRules {
   }
 
   /**
-   * Attaches the finding that {@link #judge} has returned to one slot, which is chosen as the class comment describes. {@code slots} has one assessment for each slot, with that slot's findings. If no slot exists, the assessments are returned unchanged.
+   * Attaches the finding that {@link #judge} has returned to one slot, which is chosen as the class
+   * comment describes. {@code slots} has one assessment for each slot, with that slot's findings.
+   * If no slot exists, the assessments are returned unchanged.
    */
   static List<SlotAssessment> attach(Judgement judgement, List<SlotAssessment> slots) {
     Optional<SlotAssessment> blamed =

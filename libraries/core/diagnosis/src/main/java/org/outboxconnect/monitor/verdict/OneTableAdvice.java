@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  * need the full installation. The one-table setup has no SQL functions, fallback rows or safety
  * copies, and {@code outboxctl} cannot repair it.
  *
- * @param commands the formatter for the commands that the advice recommends. It fills in the slot's connector
+ * @param commands the formatter for the commands that the advice recommends. It fills in the slot's
+ *     connector
  */
 record OneTableAdvice(Commands commands) {
   static final String PRESET = "connector-configs/outbox-one-table.json";

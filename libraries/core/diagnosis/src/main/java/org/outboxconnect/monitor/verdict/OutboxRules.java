@@ -24,12 +24,14 @@ import org.outboxconnect.schema.internal.OutboxProblem;
  * Diagnoses one outbox.
  *
  * @param outbox what the monitor's poll found about the outbox
- * @param estimate the age of the outbox's oldest undelivered event, as {@code Unpublished.oldest} computes
- *     it; null if unknown
+ * @param estimate the age of the outbox's oldest undelivered event, as {@code Unpublished.oldest}
+ *     computes it; null if unknown
  * @param slots the slots from which the outbox's events are read
  * @param limits the thresholds above which the monitor reports a problem
- * @param connector the connector that publishes the outbox's events; null if the connector is unknown, or if there are several
- * @param commands formats the commands that a diagnosis recommends to the operator. It fills in the addresses of the outbox's database and connector
+ * @param connector the connector that publishes the outbox's events; null if the connector is
+ *     unknown, or if there are several
+ * @param commands formats the commands that a diagnosis recommends to the operator. It fills in the
+ *     addresses of the outbox's database and connector
  */
 public record OutboxRules(
     OutboxSample outbox,
@@ -141,9 +143,14 @@ public record OutboxRules(
   }
 
   /**
-   * Returns how long this outbox's slot has had no connector. If there are several such slots, the longest time is returned. That time serves as a measure of the outbox's delay. The result is empty if the relay reports its real progress through heartbeats, because the delay is then known.
+   * Returns how long this outbox's slot has had no connector. If there are several such slots, the
+   * longest time is returned. That time serves as a measure of the outbox's delay. The result is
+   * empty if the relay reports its real progress through heartbeats, because the delay is then
+   * known.
    *
-   * <p>A slot is normally ignored if its lag is zero. However, a very small amount of unconfirmed WAL also counts as zero lag, so a single waiting event can go unnoticed. In the one-table setup, a slot without a connector therefore counts even if its lag is zero.
+   * <p>A slot is normally ignored if its lag is zero. However, a very small amount of unconfirmed
+   * WAL also counts as zero lag, so a single waiting event can go unnoticed. In the one-table
+   * setup, a slot without a connector therefore counts even if its lag is zero.
    */
   private Optional<Duration> disconnected() {
     return outbox.progress().isPresent()
@@ -249,7 +256,10 @@ public record OutboxRules(
       return Optional.empty();
     }
 
-    // A polling connector of an older release does not enter itself in the registry. The database then does not know that the outbox is polled, and wrongly reports that the outbox lacks a working slot. So ignore a problem that calls for slot recovery if the outbox may have such a connector and no events are late.
+    // A polling connector of an older release does not enter itself in the registry. The database
+    // then does not know that the outbox is polled, and wrongly reports that the outbox lacks a
+    // working slot. So ignore a problem that calls for slot recovery if the outbox may have such a
+    // connector and no events are late.
     boolean maybePolled =
         outbox.watch().slot() == null && status.relay().equals("unknown") && !late;
     boolean reportedForSlot =

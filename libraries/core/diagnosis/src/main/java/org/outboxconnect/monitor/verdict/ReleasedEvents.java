@@ -8,8 +8,11 @@ import org.outboxconnect.monitor.sample.OutboxSample;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
- * Keeps the monitor from reporting late events just because parked events were released. To <i>release</i> a parked event means to hand it back to the relay for a retry. The event has grown old while it was parked, so it would count as late as soon as it is released. This class therefore suppresses the finding about late events in the monitor's first
- * poll after the release. The relay then has until the following poll to publish the event.
+ * Keeps the monitor from reporting late events just because parked events were released. To
+ * <i>release</i> a parked event means to hand it back to the relay for a retry. The event has grown
+ * old while it was parked, so it would count as late as soon as it is released. This class
+ * therefore suppresses the finding about late events in the monitor's first poll after the release.
+ * The relay then has until the following poll to publish the event.
  */
 public final class ReleasedEvents {
 

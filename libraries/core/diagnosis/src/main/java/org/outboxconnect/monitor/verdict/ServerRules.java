@@ -48,7 +48,9 @@ public final class ServerRules {
         && unknown.reason() == Reading.Reason.NOT_REPLICATING) {
       // The server answers, but its MongoDB replica set has lost its majority. Report that as
       // SERVER_UNREACHABLE anyway, for two reasons. First, that kind of finding pages the person on
-      // call. Second, while a server counts as unreachable, the monitor does not resolve the server's other alerts. Those alerts should keep firing here too, because the monitor cannot check at the moment whether their causes are gone.
+      // call. Second, while a server counts as unreachable, the monitor does not resolve the
+      // server's other alerts. Those alerts should keep firing here too, because the monitor cannot
+      // check at the moment whether their causes are gone.
       return Diagnosis.of(
           SERVER_UNREACHABLE,
           Severity.CRITICAL,
@@ -73,7 +75,9 @@ public final class ServerRules {
   /**
    * Reports that the monitor cannot see a database's outboxes or dead letters, and why.
    *
-   * @param isCovered whether the monitor already watches outboxes of this database, or this server is a standby and the monitor watches a primary too. In either case, the monitor does not need the database to list its outboxes
+   * @param isCovered whether the monitor already watches outboxes of this database, or this server
+   *     is a standby and the monitor watches a primary too. In either case, the monitor does not
+   *     need the database to list its outboxes
    * @param seesOutbox whether the monitor watches any outbox on any server
    */
   public static Optional<Diagnosis> unknown(

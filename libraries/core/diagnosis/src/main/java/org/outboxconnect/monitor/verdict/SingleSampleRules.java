@@ -28,7 +28,9 @@ public final class SingleSampleRules {
   /**
    * Reports a slot that no connector reads. A slot is also inactive while its connector restarts,
    * and one sample cannot tell a restart from an outage. An inactive slot is therefore reported
-   * only if the outbox's events are also late. The one-table setup is an exception, because it has no heartbeats from which a delay could be measured. The slot of such a setup is reported whenever it is inactive.
+   * only if the outbox's events are also late. The one-table setup is an exception, because it has
+   * no heartbeats from which a delay could be measured. The slot of such a setup is reported
+   * whenever it is inactive.
    */
   private static Optional<Diagnosis> unread(
       ServerSample sample, SlotSample slot, Thresholds limits) {
@@ -79,7 +81,9 @@ public final class SingleSampleRules {
    * <ul>
    *   <li>{@code pinned} exceeds {@code headroom}.
    *   <li>The headroom would soon be used up if the WAL kept growing at the average rate of {@code
-   *       pinned / age}. A slot releases WAL in steps, so this rate is meaningless if {@code age} is short. This case therefore applies only once the transaction is at least as old as the threshold {@code confirmFlat}.
+   *       pinned / age}. A slot releases WAL in steps, so this rate is meaningless if {@code age}
+   *       is short. This case therefore applies only once the transaction is at least as old as the
+   *       threshold {@code confirmFlat}.
    * </ul>
    *
    * @param pinned the bytes of WAL that the connector has confirmed, but that the slot still

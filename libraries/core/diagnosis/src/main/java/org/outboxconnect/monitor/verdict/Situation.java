@@ -23,7 +23,8 @@ import org.outboxconnect.monitor.sample.WalStatus;
 import org.outboxconnect.monitor.watch.Expectations;
 
 /**
- * Everything that the monitor's rules need to know in order to diagnose one existing slot. A <i>rule</i> is a check that looks for a problem, and recommends what to do about it.
+ * Everything that the monitor's rules need to know in order to diagnose one existing slot. A
+ * <i>rule</i> is a check that looks for a problem, and recommends what to do about it.
  *
  * @param server the data that the monitor's latest poll has read from the slot's server
  * @param slot the slot
@@ -33,7 +34,8 @@ import org.outboxconnect.monitor.watch.Expectations;
  * @param stuck whether the slot is failing to catch up
  * @param limits the thresholds of the rules
  * @param expectations the slots that should exist on the server
- * @param commands the formatter for the commands that the rules recommend. It fills in the slot's database and connector
+ * @param commands the formatter for the commands that the rules recommend. It fills in the slot's
+ *     database and connector
  */
 record Situation(
     ServerSample server,
@@ -133,7 +135,9 @@ record Situation(
   }
 
   /**
-   * Whether the slot has recently been unused, or its connector has recently been paused. After a connector resumes, it confirms nothing until its first offset flush. Until that flush, unconfirmed WAL is not a sign of a fault, however old that WAL is.
+   * Whether the slot has recently been unused, or its connector has recently been paused. After a
+   * connector resumes, it confirms nothing until its first offset flush. Until that flush,
+   * unconfirmed WAL is not a sign of a fault, however old that WAL is.
    */
   boolean hasJustResumed() {
     return history.wasHalted(limits.confirmFlat());
@@ -157,9 +161,12 @@ record Situation(
 
   /**
    * Whether a spill may be the reason why the slot is ahead of the offset that Kafka Connect has
-   * stored. Normally, a slot that is ahead of that offset may have skipped events. A spill also moves the slot past the offset, but skips no events.
- *
- * <p>Two conditions must hold. First, the slot must have a {@link #cdcOutbox}, because no spill is possible otherwise. Second, that outbox's status must report no possible gap, because it would report one if anything other than a spill had moved the slot.
+   * stored. Normally, a slot that is ahead of that offset may have skipped events. A spill also
+   * moves the slot past the offset, but skips no events.
+   *
+   * <p>Two conditions must hold. First, the slot must have a {@link #cdcOutbox}, because no spill
+   * is possible otherwise. Second, that outbox's status must report no possible gap, because it
+   * would report one if anything other than a spill had moved the slot.
    */
   boolean mayBeSpilled() {
     return cdcOutbox().filter(status -> status.possibleGap() == null).isPresent();
@@ -171,7 +178,9 @@ record Situation(
 
   /**
    * Whether heartbeats show that this slot's events are late. A sharded outbox has several slots,
-   * but reports only one delay, which is that of its slowest shard. That delay does not show which of the slots is behind. This method therefore attributes the delay of a sharded outbox to this slot only while this slot is inactive.
+   * but reports only one delay, which is that of its slowest shard. That delay does not show which
+   * of the slots is behind. This method therefore attributes the delay of a sharded outbox to this
+   * slot only while this slot is inactive.
    */
   boolean isLate() {
     return outboxes().stream()

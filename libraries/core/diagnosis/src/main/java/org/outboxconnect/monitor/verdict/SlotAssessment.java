@@ -14,11 +14,17 @@ import org.outboxconnect.monitor.sample.SlotSample;
  * All that is known about one slot after a poll.
  *
  * @param slot the slot's name
- * @param expected whether the slot is supposed to exist. If the monitor's configuration names at least one slot, the expected slots are those that it names and those that an outbox uses, and the monitor warns about all other slots. If the configuration names no slot, the monitor gives no such warning, and this value is false for every existing slot, even for one that an outbox uses.
+ * @param expected whether the slot is supposed to exist. If the monitor's configuration names at
+ *     least one slot, the expected slots are those that it names and those that an outbox uses, and
+ *     the monitor warns about all other slots. If the configuration names no slot, the monitor
+ *     gives no such warning, and this value is false for every existing slot, even for one that an
+ *     outbox uses.
  * @param sample the data that the poll has read about the slot; null if the slot does not exist
- * @param absence how long the slot's consumer has been silent or disconnected. The consumer is the connector or standby that reads the slot.
+ * @param absence how long the slot's consumer has been silent or disconnected. The consumer is the
+ *     connector or standby that reads the slot.
  * @param lag the age of the oldest WAL that the slot's consumer has not confirmed; null if unknown
- * @param headroom how much more WAL the slot can retain, and how much longer it can stay inactive, before it reaches a limit; null if the slot does not exist
+ * @param headroom how much more WAL the slot can retain, and how much longer it can stay inactive,
+ *     before it reaches a limit; null if the slot does not exist
  * @param forecast how long the headroom will last; null if the slot does not exist
  * @param judgements what the monitor's rules have concluded about the slot, most severe first;
  *     never empty

@@ -128,7 +128,9 @@ final class SlotRules {
   }
 
   /**
-   * Detects a standby's logical slot that is neither in use nor synced from the primary. Such a slot is typically left over from when the standby was the primary. The leftover slot retains WAL, and also prevents PostgreSQL from syncing the primary's slot to this standby.
+   * Detects a standby's logical slot that is neither in use nor synced from the primary. Such a
+   * slot is typically left over from when the standby was the primary. The leftover slot retains
+   * WAL, and also prevents PostgreSQL from syncing the primary's slot to this standby.
    */
   static Optional<Judgement> orphaned(Situation now) {
     if (!now.server().isStandby()
@@ -150,8 +152,9 @@ final class SlotRules {
   }
 
   /**
-   * Detects that a standby has no usable copy of one of the primary's failover slots. A failover slot is a slot that PostgreSQL should sync to the standbys. This rule examines the primary. One possible cause of the fault is the leftover slot that
-   * {@link #orphaned} detects on the standby.
+   * Detects that a standby has no usable copy of one of the primary's failover slots. A failover
+   * slot is a slot that PostgreSQL should sync to the standbys. This rule examines the primary. One
+   * possible cause of the fault is the leftover slot that {@link #orphaned} detects on the standby.
    */
   static Optional<Judgement> unsynced(Situation now) {
     Duration lasted = now.history().unsynced();

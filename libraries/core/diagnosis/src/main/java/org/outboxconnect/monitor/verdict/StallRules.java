@@ -31,10 +31,12 @@ final class StallRules {
    * wal_sender_timeout} closes the connection. The rule keeps matching after that, because closing
    * the connection does not make the consumer respond again.
    *
-   * <p>Such a consumer can also stall PostgreSQL's checkpoints. If the slot reaches its limit of retained WAL while the consumer is still connected, the checkpointer waits for the slot to be released.
- *
- * <p>The finding is critical if checkpoints have stalled, or if the consumer has been silent for the
-   * threshold {@code silentCritical}.
+   * <p>Such a consumer can also stall PostgreSQL's checkpoints. If the slot reaches its limit of
+   * retained WAL while the consumer is still connected, the checkpointer waits for the slot to be
+   * released.
+   *
+   * <p>The finding is critical if checkpoints have stalled, or if the consumer has been silent for
+   * the threshold {@code silentCritical}.
    */
   static Optional<Judgement> frozen(Situation now) {
     Duration silent = now.isActive() ? now.history().silent() : now.history().silentAtDisconnect();
@@ -122,8 +124,10 @@ final class StallRules {
   }
 
   /**
-   * Returns advice on how to recreate the slot's connector. The advice is only a precaution, because a monitor without access to Kafka Connect cannot tell whether the connector was deleted. The result is empty if
-   * the monitor has found the connector in Kafka Connect, or if the slot has no registered outbox.
+   * Returns advice on how to recreate the slot's connector. The advice is only a precaution,
+   * because a monitor without access to Kafka Connect cannot tell whether the connector was
+   * deleted. The result is empty if the monitor has found the connector in Kafka Connect, or if the
+   * slot has no registered outbox.
    */
   private static String howToCreate(Situation now) {
     return now.outboxes().stream()
@@ -142,7 +146,9 @@ final class StallRules {
    * slot that PostgreSQL syncs to the standbys. Such a slot is never meant to stay unused: after a
    * standby is promoted, the slot's connector should reconnect to the new primary.
    *
-   * <p>A slot with heartbeats does not need this test. If its connector does not reconnect, the heartbeats stop arriving, and {@link #disconnected} reports the slot because its events are late.
+   * <p>A slot with heartbeats does not need this test. If its connector does not reconnect, the
+   * heartbeats stop arriving, and {@link #disconnected} reports the slot because its events are
+   * late.
    */
   private static boolean isAbandoned(Situation now) {
     return Boolean.TRUE.equals(now.slot().flags().failover())
@@ -239,7 +245,9 @@ final class StallRules {
   }
 
   /**
-   * Detects a connector that receives changes but confirms none. A working connector that writes heartbeats keeps confirming them, even if there are no events. For a connector with heartbeats, the rule therefore also applies while no event is waiting.
+   * Detects a connector that receives changes but confirms none. A working connector that writes
+   * heartbeats keeps confirming them, even if there are no events. For a connector with heartbeats,
+   * the rule therefore also applies while no event is waiting.
    */
   static Optional<Judgement> commitBlocked(Situation now) {
     if (!now.isResponsive()

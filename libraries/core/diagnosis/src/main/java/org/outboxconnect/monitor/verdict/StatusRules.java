@@ -46,7 +46,10 @@ public final class StatusRules {
     if (time == null || status.problemCode() != null) {
       return Optional.empty();
     }
-    // Debezium's PostgresConnector confirms WAL only when the worker flushes its offsets, so its delay looks longer than it is. That connector does not register in outbox_registry, so the status lists its kind of relay as "unknown". The default threshold therefore allows a longer delay for an "unknown" relay.
+    // Debezium's PostgresConnector confirms WAL only when the worker flushes its offsets, so its
+    // delay looks longer than it is. That connector does not register in outbox_registry, so the
+    // status lists its kind of relay as "unknown". The default threshold therefore allows a longer
+    // delay for an "unknown" relay.
     Severity byDefault =
         new Delay(time, status.relay().equals("unknown")).severity(Thresholds.DEFAULTS);
     boolean isLate = limit == null ? byDefault != Severity.OK : time.compareTo(limit) > 0;

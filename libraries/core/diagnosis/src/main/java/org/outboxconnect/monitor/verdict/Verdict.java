@@ -3,8 +3,9 @@ package org.outboxconnect.monitor.verdict;
 import java.util.Locale;
 
 /**
- * The monitor's diagnosis of a slot. Two problems have different verdicts if an operator has to take different actions for them. Here, the
- * consumer is the connector or standby that reads the slot.
+ * The monitor's diagnosis of a slot. Two problems have different verdicts if an operator has to
+ * take different actions for them. Here, the consumer is the connector or standby that reads the
+ * slot.
  */
 public enum Verdict {
   /** Events flow. */
@@ -20,8 +21,9 @@ public enum Verdict {
   /** An open write transaction prevents the slot from releasing WAL. */
   TRANSACTION_PINNED,
   /**
-   * The slot retains WAL although no event is waiting. That WAL comes from writes to tables other than the outbox. The consumer confirms a
-   * position only when it receives an event or a heartbeat, and neither is arriving.
+   * The slot retains WAL although no event is waiting. That WAL comes from writes to tables other
+   * than the outbox. The consumer confirms a position only when it receives an event or a
+   * heartbeat, and neither is arriving.
    */
   IDLE_PINNED,
   /** The consumer is connected but sends no status updates. */

@@ -5,7 +5,9 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A JSON object that wraps an event's explicit topic and the value of its Kafka record. An <i>explicit topic</i> is a topic that the event names itself. For an event with an explicit topic, the outbox's column {@code payload} holds this envelope.
+ * A JSON object that wraps an event's explicit topic and the value of its Kafka record. An
+ * <i>explicit topic</i> is a topic that the event names itself. For an event with an explicit
+ * topic, the outbox's column {@code payload} holds this envelope.
  *
  * <p>A row states the format of its payload in the column {@code headers}. A row with an envelope
  * always states {@link PayloadFormat#BYTES}, although a payload of that format is normally a JSON
@@ -15,21 +17,25 @@ import org.jspecify.annotations.Nullable;
  *
  * @param topic the explicit topic, which must be a legal Kafka topic name
  * @param format the format of {@code value}
- * @param value the record's value, in the same text form that the column {@code payload} would hold if there were no envelope
+ * @param value the record's value, in the same text form that the column {@code payload} would hold
+ *     if there were no envelope
  * @param original the record's partition, timestamp, key and headers; null unless an application
  *     has sent the record to the outbox through a Kafka producer
  */
 public record Envelope(
     String topic, PayloadFormat format, String value, @Nullable Original original) {
   /**
-   * The prefix of a generated aggregate type. If an application sends a record to the outbox through a Kafka producer, the event's aggregate type is this prefix, followed by the record's topic.
+   * The prefix of a generated aggregate type. If an application sends a record to the outbox
+   * through a Kafka producer, the event's aggregate type is this prefix, followed by the record's
+   * topic.
    */
   public static final String TYPE_PREFIX = "__topic.";
 
   /**
-   * The name of a member of the JSON column {@code headers}. The member passes the explicit topic to the SQL write functions in PostgreSQL. The functions check that the relay allows this topic, and
-   * then remove the member. The functions of an earlier schema version reject an event with this
-   * member, because the member's name is reserved.
+   * The name of a member of the JSON column {@code headers}. The member passes the explicit topic
+   * to the SQL write functions in PostgreSQL. The functions check that the relay allows this topic,
+   * and then remove the member. The functions of an earlier schema version reject an event with
+   * this member, because the member's name is reserved.
    */
   public static final String TOPIC_MEMBER = "__connect.outbox.topic";
 
@@ -40,7 +46,10 @@ public record Envelope(
   public static final String HEADERS_NOTE = "__connect.outbox.headers";
 
   /**
-   * The name of a member of the JSON column {@code headers}. The member is present if the application gave the record no timestamp. {@link Original#timestamp} is then just the time at which the application sent the record, and this member holds the same time. If the two times are equal and the record is delivered late, the relay may replace the record's timestamp.
+   * The name of a member of the JSON column {@code headers}. The member is present if the
+   * application gave the record no timestamp. {@link Original#timestamp} is then just the time at
+   * which the application sent the record, and this member holds the same time. If the two times
+   * are equal and the record is delivered late, the relay may replace the record's timestamp.
    *
    * <p>An operator can correct the timestamp in the envelope, with {@code outboxctl parked retry
    * --set}. The timestamp then differs from this member, so the relay does not replace the
@@ -52,8 +61,9 @@ public record Envelope(
   public static final String SENT_AT = "__outbox.sentAt";
 
   /**
-   * The name of a member of the JSON column {@code headers}. If the application has set the header {@code eventId} on its record, this member preserves that header's value. The relay publishes this value as the {@code eventId},
-   * instead of the ID of the outbox row.
+   * The name of a member of the JSON column {@code headers}. If the application has set the header
+   * {@code eventId} on its record, this member preserves that header's value. The relay publishes
+   * this value as the {@code eventId}, instead of the ID of the outbox row.
    */
   public static final String OWN_EVENT_ID = "__outbox.ownEventId";
 

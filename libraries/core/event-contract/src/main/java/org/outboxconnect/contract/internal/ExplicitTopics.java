@@ -7,7 +7,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The list of explicit topics. An event normally goes to the topic of its aggregate type, but may name one of the explicit topics instead. An entry of the list is a topic name, or a pattern in which {@code .*} stands for any characters. Immutable.
+ * The list of explicit topics. An event normally goes to the topic of its aggregate type, but may
+ * name one of the explicit topics instead. An entry of the list is a topic name, or a pattern in
+ * which {@code .*} stands for any characters. Immutable.
  */
 public final class ExplicitTopics {
   /** The key of the relay's setting that holds this list. */
@@ -28,7 +30,8 @@ public final class ExplicitTopics {
   private final Pattern any;
 
   /**
-   * Parses the names and patterns. A dot in an entry may also be written as {@code \.}, as in a regular expression.
+   * Parses the names and patterns. A dot in an entry may also be written as {@code \.}, as in a
+   * regular expression.
    *
    * @throws InvalidInputException if an entry is neither a name nor such a pattern
    */

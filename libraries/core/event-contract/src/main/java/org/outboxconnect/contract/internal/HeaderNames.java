@@ -110,7 +110,9 @@ public final class HeaderNames {
   }
 
   /**
-   * Whether the name is {@code eventId} or one of the {@link #REPLAY} headers. These are the only headers that the relay adds to a record that an application has sent to the outbox through a Kafka producer.
+   * Whether the name is {@code eventId} or one of the {@link #REPLAY} headers. These are the only
+   * headers that the relay adds to a record that an application has sent to the outbox through a
+   * Kafka producer.
    */
   public static boolean identifiesDelivery(String name) {
     return name.equals(EVENT_ID) || REPLAY.contains(name);

@@ -10,9 +10,13 @@ import java.util.stream.IntStream;
 
 /**
  * The value that the relay sends for a {@code tracestate} header (W3C Trace Context, Level 1 or 2).
- * That header is a comma-separated list of {@code key=value} pairs, called members. A list is invalid, and is discarded, if it has an invalid member or more than 32 non-empty members.
+ * That header is a comma-separated list of {@code key=value} pairs, called members. A list is
+ * invalid, and is discarded, if it has an invalid member or more than 32 non-empty members.
  *
- * <p>A valid list is normally sent unchanged. It is rebuilt if it repeats a key, is longer than 512 characters, or has more than 32 members when the empty ones are counted too. The rebuilt list has no empty members and no whitespace between members, and keeps only the first member with each key. If it is still longer than 512 characters, whole members are dropped until it fits.
+ * <p>A valid list is normally sent unchanged. It is rebuilt if it repeats a key, is longer than 512
+ * characters, or has more than 32 members when the empty ones are counted too. The rebuilt list has
+ * no empty members and no whitespace between members, and keeps only the first member with each
+ * key. If it is still longer than 512 characters, whole members are dropped until it fits.
  *
  * @param text the header value to send; empty if no header is sent
  * @param valid whether the original list is well-formed; an empty list counts as well-formed
@@ -42,7 +46,9 @@ public record Tracestate(String text, boolean valid, int droppedMembers) {
     List<String> members = new ArrayList<>();
     Set<String> keys = new HashSet<>();
     int count = 0;
-    // "count" counts the non-empty members, and "places" counts the empty ones too. The W3C grammar counts empty members towards its limit of 32, so a list with more than 32 places has to be rebuilt without them.
+    // "count" counts the non-empty members, and "places" counts the empty ones too. The W3C grammar
+    // counts empty members towards its limit of 32, so a list with more than 32 places has to be
+    // rebuilt without them.
     int places = 0;
     for (int start = 0, comma; start <= list.length(); start = comma + 1, places++) {
       comma = list.indexOf(',', start);

@@ -13,8 +13,9 @@ import java.util.stream.Stream;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * Lists the objects in one schema whose names the migrations of Outbox Connect use. Such an object was created either by those migrations or by the user. This class tells the two kinds of object apart,
- * and finds the user's objects that would obstruct a migration.
+ * Lists the objects in one schema whose names the migrations of Outbox Connect use. Such an object
+ * was created either by those migrations or by the user. This class tells the two kinds of object
+ * apart, and finds the user's objects that would obstruct a migration.
  *
  * @param installed the version of {@code part} (the outbox or the inbox) that is installed in the
  *     schema; 0 if that part is not installed
@@ -110,8 +111,11 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
    * Returns the names that a user's object must not have, because an upgrade would change that
    * object's owner and privileges.
    *
-   * <p>Only the early outbox migrations make such changes. The early migrations are those with an entry in {@link SchemaPart#markers}. Each early migration sets the owner and privileges of the relations and routines that it creates, but it finds those objects by name alone. The migration therefore also changes a user's object that has the same name. A new installation does not run the early migrations, so
-   * the result is empty if nothing is installed.
+   * <p>Only the early outbox migrations make such changes. The early migrations are those with an
+   * entry in {@link SchemaPart#markers}. Each early migration sets the owner and privileges of the
+   * relations and routines that it creates, but it finds those objects by name alone. The migration
+   * therefore also changes a user's object that has the same name. A new installation does not run
+   * the early migrations, so the result is empty if nothing is installed.
    */
   private List<String> seizedNames() {
     if (installed == 0 || part == SchemaPart.INBOX) {
@@ -129,7 +133,8 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
 
   /**
    * Returns the names of the routines that a migration refers to without an argument list. Such a
-   * migration fails if the routine has an overload. This method searches only the early migrations (see {@link #seizedNames}), and skips those that are already applied.
+   * migration fails if the routine has an overload. This method searches only the early migrations
+   * (see {@link #seizedNames}), and skips those that are already applied.
    */
   private Set<String> namesWithoutArguments() {
     if (installed == 0 || part == SchemaPart.INBOX) {

@@ -59,7 +59,8 @@ public record OutboxProblem(String code, String text) {
   }
 
   /**
-   * Whether the problem concerns only a topic. The relay then keeps working, but cannot write to that topic, and so holds the topic's events.
+   * Whether the problem concerns only a topic. The relay then keeps working, but cannot write to
+   * that topic, and so holds the topic's events.
    */
   public boolean isAboutTopic() {
     return List.of("topic_denied", "topic_missing", "topic_unavailable", "topic_held")
@@ -82,7 +83,8 @@ public record OutboxProblem(String code, String text) {
   }
 
   /**
-   * Returns advice on how to make the relay publish the waiting fallback rows. The advice has the same form as the result of {@link #remedy()}.
+   * Returns advice on how to make the relay publish the waiting fallback rows. The advice has the
+   * same form as the result of {@link #remedy()}.
    */
   public static String remedyForFallbackRows(
       String relay, @Nullable OutboxProblem problem, Command outboxctl) {

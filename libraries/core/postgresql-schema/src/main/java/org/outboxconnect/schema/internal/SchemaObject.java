@@ -15,8 +15,10 @@ import org.outboxconnect.contract.internal.Queries;
  * An object in a schema, described well enough to tell an object of Outbox Connect from a user's
  * object with the same name.
  *
- * @param arguments the argument types of a routine (a function or procedure); empty for any other object
- * @param shape for a table or view, the names of its columns; for a routine, its result type followed by the names of its parameters
+ * @param arguments the argument types of a routine (a function or procedure); empty for any other
+ *     object
+ * @param shape for a table or view, the names of its columns; for a routine, its result type
+ *     followed by the names of its parameters
  */
 public record SchemaObject(Kind kind, String name, String arguments, List<String> shape) {
 
@@ -93,14 +95,18 @@ public record SchemaObject(Kind kind, String name, String arguments, List<String
   }
 
   /**
-   * Whether this object is a table or a view. For each table or view, PostgreSQL also creates a row type with the same name. A table or view therefore cannot be created if a type already has its name.
+   * Whether this object is a table or a view. For each table or view, PostgreSQL also creates a row
+   * type with the same name. A table or view therefore cannot be created if a type already has its
+   * name.
    */
   public boolean isTableOrView() {
     return kind == Kind.TABLE || kind == Kind.VIEW;
   }
 
   /**
-   * Whether this object is the one that {@code created} describes. This object has been found in the database, and {@code created} describes an object that a migration creates. The two still match if this object has additional columns.
+   * Whether this object is the one that {@code created} describes. This object has been found in
+   * the database, and {@code created} describes an object that a migration creates. The two still
+   * match if this object has additional columns.
    */
   public boolean matches(SchemaObject created) {
     return kind == created.kind

@@ -44,9 +44,11 @@ public final class WidePublications {
   }
 
   /**
-   * Returns a warning if the migrations that the schema still lacks would create a table that a publication includes. The caller shows the warning before it applies those migrations.
+   * Returns a warning if the migrations that the schema still lacks would create a table that a
+   * publication includes. The caller shows the warning before it applies those migrations.
    *
-   * @param installed the version of {@code part} that is installed in the schema; 0 if it is not installed
+   * @param installed the version of {@code part} that is installed in the schema; 0 if it is not
+   *     installed
    */
   public static Optional<String> warning(
       Connection connection, SchemaPart part, String schema, int installed) throws SQLException {

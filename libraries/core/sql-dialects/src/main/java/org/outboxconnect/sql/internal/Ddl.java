@@ -80,9 +80,12 @@ final class Ddl {
   }
 
   /**
-   * Runs one statement. If the statement fails because the object that it creates already exists, the statement counts as done.
- *
- * <p>If another migration runs the same DDL at the same time, the statement can also fail with an error that does not show whether the object was created. This method therefore retries the statement after most other errors.
+   * Runs one statement. If the statement fails because the object that it creates already exists,
+   * the statement counts as done.
+   *
+   * <p>If another migration runs the same DDL at the same time, the statement can also fail with an
+   * error that does not show whether the object was created. This method therefore retries the
+   * statement after most other errors.
    */
   @SuppressWarnings({"try", "UnusedVariable"})
   private static void apply(Sql sql, String statement, boolean hasWriters) throws SQLException {

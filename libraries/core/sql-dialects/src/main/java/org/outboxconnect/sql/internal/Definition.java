@@ -15,7 +15,8 @@ import org.outboxconnect.sql.SqlFailure;
  * tables, and can add nullable columns to an existing table.
  *
  * @param columns the column definitions, each starting with the column's name
- * @param indexes one entry for each index. The key is the suffix that is added to the table's name to form the index's name, and the value is the list of indexed columns
+ * @param indexes one entry for each index. The key is the suffix that is added to the table's name
+ *     to form the index's name, and the value is the list of indexed columns
  */
 record Definition(
     Table table, List<String> columns, List<String> constraints, Map<String, String> indexes) {
@@ -74,7 +75,9 @@ record Definition(
             List.of(
                 "position " + dialect.positionType(),
                 "id" + id,
-                // Some databases silently truncate a value that is too long for its column. This column is longer than any valid aggregate type, so that truncation cannot turn an invalid type into a valid one.
+                // Some databases silently truncate a value that is too long for its column. This
+                // column is longer than any valid aggregate type, so that truncation cannot turn an
+                // invalid type into a valid one.
                 "aggregate_type " + dialect.textType(255) + " NOT NULL",
                 "aggregate_id" + text + " NOT NULL",
                 "event_type" + text + " NOT NULL",

@@ -19,7 +19,11 @@ public final class Expiry {
    * thread is interrupted.
    */
   public static long cleanUp(Sql sql, Table outbox, Duration retention) throws SQLException {
-    // Each parked event has a "parked row" in the table <outbox>_parked. A relay leaves that row behind if it stops after marking the event as published, but before deleting the row. So delete the parked rows whose event is published or gone. Doing this before the events are deleted also guards against a wrong table name. A table that is not an outbox has no <outbox>_parked, so the query fails before anything is deleted.
+    // Each parked event has a "parked row" in the table <outbox>_parked. A relay leaves that row
+    // behind if it stops after marking the event as published, but before deleting the row. So
+    // delete the parked rows whose event is published or gone. Doing this before the events are
+    // deleted also guards against a wrong table name. A table that is not an outbox has no
+    // <outbox>_parked, so the query fails before anything is deleted.
     List<String> orphans =
         sql.query(
             "SELECT event_id FROM %s p LEFT JOIN %s e ON e.id = p.event_id WHERE e.id IS NULL OR e.published_at IS NOT NULL ORDER BY 1 %s"
@@ -66,8 +70,10 @@ public final class Expiry {
 
   /**
    * Deletes up to {@code limit} inbox rows of messages that were received before the given time.
- *
- * <p>If such a message also has a dead letter, the dead letter is deleted first. Only the inbox row shows that the message has been applied. If the dead letter outlived that row, a retry of the dead letter could apply the message a second time.
+   *
+   * <p>If such a message also has a dead letter, the dead letter is deleted first. Only the inbox
+   * row shows that the message has been applied. If the dead letter outlived that row, a retry of
+   * the dead letter could apply the message a second time.
    */
   public static int prune(Sql sql, Table inbox, Instant before, int limit) throws SQLException {
     record Received(String consumer, String id) {}

@@ -8,7 +8,8 @@ import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * Installs, checks and removes the tables of one outbox, or the tables of the inbox. Such a set of tables is called an <i>installation</i>.
+ * Installs, checks and removes the tables of one outbox, or the tables of the inbox. Such a set of
+ * tables is called an <i>installation</i>.
  *
  * <p>DDL commits at once on most databases. A migration can therefore be interrupted when only some
  * of the tables exist. For that reason, each statement is safe to repeat, and a schema version is
@@ -85,7 +86,10 @@ public record Installation(Table table, boolean isInbox) {
     return version(sql) >= latest() && isUsable(sql) && statements(sql).isEmpty();
   }
 
-  /** Whether the tables of version 1 exist, with all their columns. They are enough to deliver events. */
+  /**
+   * Whether the tables of version 1 exist, with all their columns. They are enough to deliver
+   * events.
+   */
   public boolean isUsable(Sql sql) throws SQLException {
     for (Definition definition : steps(sql).get(0)) {
       if (find(sql, definition) != Found.COMPLETE) {
@@ -191,9 +195,14 @@ public record Installation(Table table, boolean isInbox) {
   }
 
   /**
-   * Whether an existing table belongs to this installation, and not to the application. The table's columns must resemble its definition (see {@link Shape}). There must also be evidence that the installation exists, which is normally a recorded version.
- *
- * <p>An interrupted migration can leave tables without a recorded version. However, one of the installation's tables is always created first and dropped last, so none of the others exists without it. If no version is recorded, this method therefore requires that this first table exists with all its columns.
+   * Whether an existing table belongs to this installation, and not to the application. The table's
+   * columns must resemble its definition (see {@link Shape}). There must also be evidence that the
+   * installation exists, which is normally a recorded version.
+   *
+   * <p>An interrupted migration can leave tables without a recorded version. However, one of the
+   * installation's tables is always created first and dropped last, so none of the others exists
+   * without it. If no version is recorded, this method therefore requires that this first table
+   * exists with all its columns.
    */
   private boolean isOurs(Sql sql, Definition definition) throws SQLException {
     return Shape.matches(sql, definition)
@@ -317,7 +326,8 @@ public record Installation(Table table, boolean isInbox) {
   }
 
   /**
-   * Returns a warning if an outbox lacks the columns or the index that speed up polling (see {@link Lanes}).
+   * Returns a warning if an outbox lacks the columns or the index that speed up polling (see {@link
+   * Lanes}).
    */
   public Optional<Finding> checkLanes(Sql sql) throws SQLException {
     return new Lanes(table).missing(sql).isEmpty()

@@ -7,12 +7,15 @@ import java.util.Optional;
 
 /**
  * Manages the columns {@code held} and {@code lane} and their index, which schema version 3 adds to
- * an outbox. The index lets a polling relay read only the events of its own buckets, and skip the held events.
+ * an outbox. The index lets a polling relay read only the events of its own buckets, and skip the
+ * held events.
  *
- * <p>A relay sets the column {@code held} to 1 for an event that has to wait. The database computes the column {@code lane}. For an unpublished event, the lane is the number of the event's bucket, plus {@link #HELD} if the event is held. Each bucket thus has two lanes. For example, bucket 5 has lane 5 for the events that can be sent, and lane 69 for the held events.
+ * <p>A relay sets the column {@code held} to 1 for an event that has to wait. The database computes
+ * the column {@code lane}. For an unpublished event, the lane is the number of the event's bucket,
+ * plus {@link #HELD} if the event is held. Each bucket thus has two lanes. For example, bucket 5
+ * has lane 5 for the events that can be sent, and lane 69 for the held events.
  *
- * <p>Writers and relays that were built for an earlier schema version ignore both
- * columns.
+ * <p>Writers and relays that were built for an earlier schema version ignore both columns.
  */
 public record Lanes(Table outbox) {
 
@@ -22,7 +25,10 @@ public record Lanes(Table outbox) {
   /** The lane of events that were published or discarded but still have {@code held} set. */
   private static final int STALE = 2 * HELD;
 
-  /** Returns the table's name for a FROM clause, with a hint to use the index on {@code (lane, position)}. */
+  /**
+   * Returns the table's name for a FROM clause, with a hint to use the index on {@code (lane,
+   * position)}.
+   */
   public String indexed(Sql sql) {
     return sql.dialect().usingIndex(outbox.toString(), outbox.with("lane").name());
   }

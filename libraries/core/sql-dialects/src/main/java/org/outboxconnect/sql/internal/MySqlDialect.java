@@ -80,7 +80,10 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
   }
 
   /**
-   * Returns a condition that uses UNHEX to check that the text consists of exactly this many hexadecimal digits. The condition is part of a CHECK constraint of the outbox table. It has to be cheap, because the server also evaluates that constraint each time a row is marked as published.
+   * Returns a condition that uses UNHEX to check that the text consists of exactly this many
+   * hexadecimal digits. The condition is part of a CHECK constraint of the outbox table. It has to
+   * be cheap, because the server also evaluates that constraint each time a row is marked as
+   * published.
    */
   @Override
   public String isHex(String text, int digits) {
@@ -158,7 +161,8 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
         findings.addAll(checkTable(sql, Table.parse(name)));
       } catch (SQLException e) {
         if (SqlFailure.of(e) != SqlFailure.MISSING_TABLE && SqlFailure.of(e) != SqlFailure.DENIED) {
-          // Rethrow the error, unless it is about a missing table or a missing privilege. Those two problems are reported later, when the table is used.
+          // Rethrow the error, unless it is about a missing table or a missing privilege. Those two
+          // problems are reported later, when the table is used.
           throw e;
         }
       }

@@ -19,7 +19,9 @@ public record Rehearsal(Table outbox) {
   private static final int BINLOG_FORMAT_ERROR = 1665;
 
   /**
-   * Runs the statements, and stops at the first one that the server rejects. If the dialect recognizes the error as a specific {@code SqlFailure}, such as a missing privilege, this method throws the error for the caller to handle. For any other error, it returns a finding.
+   * Runs the statements, and stops at the first one that the server rejects. If the dialect
+   * recognizes the error as a specific {@code SqlFailure}, such as a missing privilege, this method
+   * throws the error for the caller to handle. For any other error, it returns a finding.
    */
   public Optional<Finding> run(Sql sql) throws SQLException {
     for (String text : statements(sql)) {
@@ -46,7 +48,10 @@ public record Rehearsal(Table outbox) {
   }
 
   /**
-   * Runs the statements like {@link #run}, but tolerates a login that may only read. Such a login cannot try the statements that write. On MySQL, this method checks the server's settings instead. It returns a finding if the binary log is on and {@code binlog_format} is {@code STATEMENT}, because the server would then reject the relay's writes.
+   * Runs the statements like {@link #run}, but tolerates a login that may only read. Such a login
+   * cannot try the statements that write. On MySQL, this method checks the server's settings
+   * instead. It returns a finding if the binary log is on and {@code binlog_format} is {@code
+   * STATEMENT}, because the server would then reject the relay's writes.
    */
   public Optional<Finding> runAsFarAsAllowed(Sql sql) throws SQLException {
     try {

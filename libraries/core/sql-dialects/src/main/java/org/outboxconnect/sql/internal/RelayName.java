@@ -4,8 +4,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A value of the column {@code instance} in the table {@code <outbox>_relay}. The value consists of a relay's name and a digest of the relay's destination. The destination is the topic pattern and the Kafka cluster. Relays
- * compare these digests to check that they all send events to the same place. The digest is stored together with the name, because version 1 of the table has no separate column for a digest.
+ * A value of the column {@code instance} in the table {@code <outbox>_relay}. The value consists of
+ * a relay's name and a digest of the relay's destination. The destination is the topic pattern and
+ * the Kafka cluster. Relays compare these digests to check that they all send events to the same
+ * place. The digest is stored together with the name, because version 1 of the table has no
+ * separate column for a digest.
  *
  * @param destination the digest of the destination, or 0 if the relay has not stored a digest
  */

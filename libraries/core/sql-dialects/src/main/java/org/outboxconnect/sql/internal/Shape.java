@@ -30,7 +30,13 @@ final class Shape {
   /**
    * Whether the existing table may have been created by the migrations. The check is lenient,
    * because users add columns and widen types. The table must not be a view, and the columns that
-   * the definition declares as numbers must be numeric. In addition, the column names must match in one of two ways: <ul> <li>Every column of the definition exists in the table. <li>More than half of the table's columns exist in the definition. </ul>
+   * the definition declares as numbers must be numeric. In addition, the column names must match in
+   * one of two ways:
+   *
+   * <ul>
+   *   <li>Every column of the definition exists in the table.
+   *   <li>More than half of the table's columns exist in the definition.
+   * </ul>
    */
   static boolean matches(Sql sql, Definition definition) throws SQLException {
     return sql.read(

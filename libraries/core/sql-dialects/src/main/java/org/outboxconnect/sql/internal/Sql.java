@@ -244,7 +244,8 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
 
   /**
    * Returns the first line of the server's own message. For some errors, such as a duplicate key,
-   * that line can quote the values of a statement or a row. For those errors, {@link #translate} does not call this method, and uses a text of its own.
+   * that line can quote the values of a statement or a row. For those errors, {@link #translate}
+   * does not call this method, and uses a text of its own.
    */
   static String reasonOf(SQLException error) {
     return String.valueOf(error.getMessage())

@@ -41,7 +41,8 @@ public final class SqlDatabase implements AutoCloseable {
    * connections open for reuse. Any other data source is assumed to be a pool. A connection then
    * goes back to the pool right after each piece of work, with its settings restored.
    *
-   * @param timeout how long to wait for each response from the database; zero to keep the data source's own timeout
+   * @param timeout how long to wait for each response from the database; zero to keep the data
+   *     source's own timeout
    */
   public SqlDatabase(DataSource source, Duration timeout) {
     this.source = source;
@@ -76,7 +77,8 @@ public final class SqlDatabase implements AutoCloseable {
       return result;
     } catch (SQLException | RuntimeException | VirtualMachineError e) {
       close(connection);
-      // Close the idle connections too. If a failover has caused the failure, they are still connected to the former primary.
+      // Close the idle connections too. If a failover has caused the failure, they are still
+      // connected to the former primary.
       close();
       throw e;
     }
@@ -103,8 +105,9 @@ public final class SqlDatabase implements AutoCloseable {
   }
 
   /**
-   * Makes the pool discard a connection. After a switchover, the pool's connections are still connected to the former primary, which has become read-only. Without this method, the pool would keep lending those
-   * connections until they expire.
+   * Makes the pool discard a connection. After a switchover, the pool's connections are still
+   * connected to the former primary, which has become read-only. Without this method, the pool
+   * would keep lending those connections until they expire.
    */
   private static void evict(Connection connection) {
     try (connection;
@@ -114,7 +117,8 @@ public final class SqlDatabase implements AutoCloseable {
       // is broken.
       statement.execute("SELECT 1");
     } catch (SQLException expected) {
-      // Ignore this intended failure. The caller rethrows the original error, which showed that the server is read-only.
+      // Ignore this intended failure. The caller rethrows the original error, which showed that the
+      // server is read-only.
     }
   }
 

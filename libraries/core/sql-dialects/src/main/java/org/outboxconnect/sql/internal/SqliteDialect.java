@@ -63,9 +63,12 @@ record SqliteDialect() implements SqlDialect {
   }
 
   /**
-   * Warns if the connection's transactions begin without SQLite's write lock. Suppose that such a transaction reads first, and that the relay then writes to the database. The transaction fails as soon as it tries to write.
- *
- * <p>There is no warning for a connection in autocommit mode. Such a connection belongs to the relay or to a tool, and begins no transaction.
+   * Warns if the connection's transactions begin without SQLite's write lock. Suppose that such a
+   * transaction reads first, and that the relay then writes to the database. The transaction fails
+   * as soon as it tries to write.
+   *
+   * <p>There is no warning for a connection in autocommit mode. Such a connection belongs to the
+   * relay or to a tool, and begins no transaction.
    */
   @Override
   public List<Finding> check(Connection connection, List<String> tables) throws SQLException {
@@ -102,7 +105,9 @@ record SqliteDialect() implements SqlDialect {
   }
 
   /**
-   * Returns no locking clause, because SQLite does not need to lock the rows that a transaction reads. If transaction A reads a row and transaction B then writes to the database, A fails as soon as it tries to write. So A cannot write on the basis of an outdated read.
+   * Returns no locking clause, because SQLite does not need to lock the rows that a transaction
+   * reads. If transaction A reads a row and transaction B then writes to the database, A fails as
+   * soon as it tries to write. So A cannot write on the basis of an outdated read.
    */
   @Override
   public String forUpdate() {

@@ -124,7 +124,10 @@ public final class BeanNamesAutoConfiguration {
     BeanDefinition definition = beans.getBeanDefinition(from);
     beans.removeBeanDefinition(from);
     beans.registerBeanDefinition(to, definition);
-    // If the renamed bean has @Bean methods, it is the factory bean of other beans, whose definitions refer to it by name. Update these references, even for a temporary name. While that name is in use, Spring evaluates conditions, and it needs the factory bean to find the types of those other beans.
+    // If the renamed bean has @Bean methods, it is the factory bean of other beans, whose
+    // definitions refer to it by name. Update these references, even for a temporary name. While
+    // that name is in use, Spring evaluates conditions, and it needs the factory bean to find the
+    // types of those other beans.
     Stream.of(beans.getBeanDefinitionNames())
         .map(beans::getBeanDefinition)
         .filter(made -> from.equals(made.getFactoryBeanName()))

@@ -43,7 +43,11 @@ public final class JsonCodec {
     String missing = "Events need Jackson. [Hint: add spring-boot-starter-json]";
     return new JsonCodec(
         payload -> {
-          // Call the default serializer of the library outbox-client, only to make it throw. Its exception tells the user that Jackson is missing. The message of the IllegalStateException below would not reach the user, because the library hides the exception messages of custom serializers such as this lambda. The library does not hide the message of its default serializer.
+          // Call the default serializer of the library outbox-client, only to make it throw. Its
+          // exception tells the user that Jackson is missing. The message of the
+          // IllegalStateException below would not reach the user, because the library hides the
+          // exception messages of custom serializers such as this lambda. The library does not hide
+          // the message of its default serializer.
           OutboxEvent.builder().payload(payload);
           throw new IllegalStateException(missing);
         },

@@ -33,7 +33,9 @@ import org.springframework.util.ClassUtils;
  * Runs an action before each statement of one transaction, whether the statement uses Spring's
  * connection or comes from Hibernate.
  *
- * <p>The hook never causes a physical connection to be opened before the application's first statement, because the data source may be lazy. A lazy data source chooses its database only when a physical connection is first needed, and the hook must not force that choice earlier.
+ * <p>The hook never causes a physical connection to be opened before the application's first
+ * statement, because the data source may be lazy. A lazy data source chooses its database only when
+ * a physical connection is first needed, and the hook must not force that choice earlier.
  */
 public final class StatementHook implements InvocationHandler, TransactionSynchronization {
 
@@ -69,7 +71,10 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
    * Installs the action in the manager's current transaction. It does nothing unless that
    * transaction has a connection of this data source.
    *
-   * @param runsEarly whether to also run the action during this call, provided that Hibernate already has its connection. The hook does not see the statements in Hibernate's {@code Session.doWork}, so running the action at once is the only way to be sure that it precedes those statements.
+   * @param runsEarly whether to also run the action during this call, provided that Hibernate
+   *     already has its connection. The hook does not see the statements in Hibernate's {@code
+   *     Session.doWork}, so running the action at once is the only way to be sure that it precedes
+   *     those statements.
    */
   public static void install(
       PlatformTransactionManager manager, DataSource source, Action action, boolean runsEarly) {
@@ -147,7 +152,9 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
   }
 
   /**
-   * Makes Spring complete a transaction's hooks in reverse order of their installation. On completion, each hook restores the connection that it has replaced. The hook that was installed first has replaced the real connection, so it must be completed last.
+   * Makes Spring complete a transaction's hooks in reverse order of their installation. On
+   * completion, each hook restores the connection that it has replaced. The hook that was installed
+   * first has replaced the real connection, so it must be completed last.
    */
   @Override
   public int getOrder() {

@@ -229,7 +229,9 @@ public final class OutboxContainers implements Startable {
   }
 
   /**
-   * A PostgreSQL container that runs the migrations as part of its own start. Spring Boot may start this container directly, before the other two containers. Running the migrations here ensures that the tables exist in that case too.
+   * A PostgreSQL container that runs the migrations as part of its own start. Spring Boot may start
+   * this container directly, before the other two containers. Running the migrations here ensures
+   * that the tables exist in that case too.
    */
   private final class Postgres extends PostgreSQLContainer {
 

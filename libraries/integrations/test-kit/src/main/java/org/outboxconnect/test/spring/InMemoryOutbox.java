@@ -102,7 +102,8 @@ public final class InMemoryOutbox implements Outbox {
   }
 
   /**
-   * Returns the events that the given class represents, deserialized as instances of that class. The events are selected as in {@link OutboxTester#committed(Class)}.
+   * Returns the events that the given class represents, deserialized as instances of that class.
+   * The events are selected as in {@link OutboxTester#committed(Class)}.
    */
   public <T> List<T> committed(Class<T> type) {
     return TypedEvents.read(committed(), type, codec);

@@ -47,8 +47,10 @@ public final class OutboxTester {
 
   /**
    * Returns the committed events of a Java class in commit order, deserialized with the
-   * application's JSON mapper. If the class has no {@code @AggregateEvent} annotation, this method selects the events by comparing the class's simple name with each event's header {@code __TypeId__} or event type. For
-   * a sealed type, the result includes the events of its subtypes. Tombstones are left out.
+   * application's JSON mapper. If the class has no {@code @AggregateEvent} annotation, this method
+   * selects the events by comparing the class's simple name with each event's header {@code
+   * __TypeId__} or event type. For a sealed type, the result includes the events of its subtypes.
+   * Tombstones are left out.
    *
    * @throws AssertionError if the test's own transaction is still open
    */

@@ -149,9 +149,19 @@ final class Drain {
   /**
    * Whether a peer would publish the remaining events.
    *
-   * <p>Once an embedded relay is connected to Kafka, it records its Kafka cluster in the database, where its peers can see it (see {@link Destination}). A Kafka Connect task never records a cluster. If any peer has recorded a cluster, that peer can publish, and the result is true.
- *
- * <p>If there are peers but none has recorded a cluster, each peer is either a Connect task or an embedded relay that cannot reach Kafka. This method then judges by the buckets: <ul> <li>If this relay's latest read covered only some of the buckets, a Connect task is assumed to own the others. The result is true. <li>If that read covered all buckets, or if there has been no read yet, the peers are assumed to be unable to reach Kafka. The result is false. </ul>
+   * <p>Once an embedded relay is connected to Kafka, it records its Kafka cluster in the database,
+   * where its peers can see it (see {@link Destination}). A Kafka Connect task never records a
+   * cluster. If any peer has recorded a cluster, that peer can publish, and the result is true.
+   *
+   * <p>If there are peers but none has recorded a cluster, each peer is either a Connect task or an
+   * embedded relay that cannot reach Kafka. This method then judges by the buckets:
+   *
+   * <ul>
+   *   <li>If this relay's latest read covered only some of the buckets, a Connect task is assumed
+   *       to own the others. The result is true.
+   *   <li>If that read covered all buckets, or if there has been no read yet, the peers are assumed
+   *       to be unable to reach Kafka. The result is false.
+   * </ul>
    */
   boolean hasPeer() throws StoreException {
     Map<Integer, String> peers = session == null ? Map.of() : session.destinations();
@@ -168,8 +178,10 @@ final class Drain {
   }
 
   /**
-   * Whether there is still a peer to take over the remaining events, after {@link #hasPeer} has found one. Call this method only after this relay has closed its session. If two relays that stop at the same time both checked with their sessions
-   * still open, each would leave the events to the other.
+   * Whether there is still a peer to take over the remaining events, after {@link #hasPeer} has
+   * found one. Call this method only after this relay has closed its session. If two relays that
+   * stop at the same time both checked with their sessions still open, each would leave the events
+   * to the other.
    */
   boolean handsOver(OutboxStore store) throws StoreException {
     session = null;

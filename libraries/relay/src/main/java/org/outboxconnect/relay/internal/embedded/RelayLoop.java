@@ -33,7 +33,9 @@ public final class RelayLoop implements AutoCloseable {
   private static final long RECONNECT_SECONDS = 1;
 
   /**
-   * The retry delay after a problem that needs an operator. Such a problem does not go away by itself, and each retry may send some events to Kafka again. The delay is therefore longer than {@link #RECONNECT_SECONDS}, which applies after a transient failure.
+   * The retry delay after a problem that needs an operator. Such a problem does not go away by
+   * itself, and each retry may send some events to Kafka again. The delay is therefore longer than
+   * {@link #RECONNECT_SECONDS}, which applies after a transient failure.
    */
   private static final long RECHECK_SECONDS = 10;
 
@@ -105,7 +107,9 @@ public final class RelayLoop implements AutoCloseable {
 
   /**
    * Fails if another live relay sends the same outbox to other topics or to another Kafka cluster.
-   * Each relay <i>declares</i> its topics and its cluster, which means that it makes them visible to the other relays through the database. This method compares this relay's topics and cluster with those declarations, and then makes this relay's own declaration.
+   * Each relay <i>declares</i> its topics and its cluster, which means that it makes them visible
+   * to the other relays through the database. This method compares this relay's topics and cluster
+   * with those declarations, and then makes this relay's own declaration.
    *
    * <p>A relay learns its cluster's ID only when it connects to Kafka. If another relay has
    * declared a cluster, this method therefore waits for a connection to Kafka before it compares.
@@ -141,7 +145,9 @@ public final class RelayLoop implements AutoCloseable {
           pollOrWait();
         } catch (VirtualMachineError e) {
           // Only remember the error here, and recover in the next iteration. The recovery needs
-          // memory, so it can throw another VirtualMachineError. If the recovery ran in this catch block, that second error would end the thread. In the next iteration, the recovery runs inside the try block, so a second error is caught as well.
+          // memory, so it can throw another VirtualMachineError. If the recovery ran in this catch
+          // block, that second error would end the thread. In the next iteration, the recovery runs
+          // inside the try block, so a second error is caught as well.
           fatal = e;
           TimeUnit.SECONDS.sleep(RECONNECT_SECONDS);
         }
@@ -183,7 +189,8 @@ public final class RelayLoop implements AutoCloseable {
       boolean hasSentAll = drain.hasReadAll() && !sender.hasQueued();
       if (drain.hasPeer()) {
         current.finish(true);
-        // Close the producer before another relay takes over the buckets. An open producer could still deliver old records after the other relay has sent newer ones.
+        // Close the producer before another relay takes over the buckets. An open producer could
+        // still deliver old records after the other relay has sent newer ones.
         sender.closeProducer();
         closeEngine();
         if (drain.handsOver(store) || drain.isOver()) {
@@ -205,7 +212,9 @@ public final class RelayLoop implements AutoCloseable {
   }
 
   /**
-   * Reconnects to Kafka if the producer settings have changed. Reconnecting closes the old producer, so the sends that are still in flight fail. This method therefore also opens a new database session, which reads the events of those sends again.
+   * Reconnects to Kafka if the producer settings have changed. Reconnecting closes the old
+   * producer, so the sends that are still in flight fail. This method therefore also opens a new
+   * database session, which reads the events of those sends again.
    */
   private void followSettings() throws StoreException, InterruptedException {
     Engine current = engine;
@@ -280,7 +289,8 @@ public final class RelayLoop implements AutoCloseable {
       }
     } catch (StoreException | RuntimeException | LinkageError e) {
       if (!(e instanceof StoreException)) {
-        // The exception may come from a send. The producer never reports the outcome of a send that has thrown, so that event would remain in flight. Start over with a new producer.
+        // The exception may come from a send. The producer never reports the outcome of a send that
+        // has thrown, so that event would remain in flight. Start over with a new producer.
         sender.closeProducer();
       }
       closeEngine();

@@ -32,8 +32,10 @@ public final class Buckets {
   private static final long HANDOVER_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /**
-   * How many attempts to acquire buckets must fail in a row before a warning is logged. Fewer failures can be normal: if another relay's machine vanishes, that relay keeps its buckets until the database ends its session. After this many attempts, the database has ended any such session,
-   * so a live relay must be holding the buckets.
+   * How many attempts to acquire buckets must fail in a row before a warning is logged. Fewer
+   * failures can be normal: if another relay's machine vanishes, that relay keeps its buckets until
+   * the database ends its session. After this many attempts, the database has ended any such
+   * session, so a live relay must be holding the buckets.
    */
   private static final int USUAL_ATTEMPTS = 30;
 
@@ -170,7 +172,11 @@ public final class Buckets {
    * <p>Bucket 0 is acquired first. If two relays compete, only the relay that gets bucket 0 goes on
    * to acquire the rest.
    *
-   * <p>This method deliberately does not call {@link StoreSession#share}. That call would add this relay to the group of relays that divide the buckets among themselves. Suppose that such a group is still running, for example with an earlier release. Its relays would then leave a share of the buckets free for this relay. But this relay takes all buckets or none, so no relay would read the free buckets.
+   * <p>This method deliberately does not call {@link StoreSession#share}. That call would add this
+   * relay to the group of relays that divide the buckets among themselves. Suppose that such a
+   * group is still running, for example with an earlier release. Its relays would then leave a
+   * share of the buckets free for this relay. But this relay takes all buckets or none, so no relay
+   * would read the free buckets.
    */
   private boolean acquireAll(StoreSession session) throws StoreException {
     if (!owned.addAll(session.acquire(Set.of(0)))) {

@@ -37,7 +37,8 @@ public final class Destination {
   }
 
   /**
-   * Whether a declared destination includes a Kafka cluster. A Connect task never declares its cluster. An embedded relay declares its cluster only after it has connected to Kafka.
+   * Whether a declared destination includes a Kafka cluster. A Connect task never declares its
+   * cluster. An embedded relay declares its cluster only after it has connected to Kafka.
    */
   public static boolean hasCluster(int destination) {
     return (destination & CLUSTER) != 0;

@@ -76,7 +76,10 @@ final class Dispatch {
   }
 
   /**
-   * Tests whether the row of a parked event passes the connector's SMTs and converters, if there are any. The relay retries the event only after its row has passed. The test sends nothing to Kafka. Despite its name, this method is unrelated to the parameter {@code probes} of {@link #send}.
+   * Tests whether the row of a parked event passes the connector's SMTs and converters, if there
+   * are any. The relay retries the event only after its row has passed. The test sends nothing to
+   * Kafka. Despite its name, this method is unrelated to the parameter {@code probes} of {@link
+   * #send}.
    *
    * <p>If the row has become invalid since it was parked, this method skips the test and reports
    * that the row has passed. The relay then retries the row, and {@link #send} parks it again, with
@@ -118,7 +121,10 @@ final class Dispatch {
   }
 
   /**
-   * Acts on the outcomes that have arrived, and returns whether any send was cancelled. A cancelled send is one that was abandoned through no fault of its event, for example because the producer was closed. After a cancellation, this method calls {@link #withdrawAll}, so the caller has to request the rescan that is described there.
+   * Acts on the outcomes that have arrived, and returns whether any send was cancelled. A cancelled
+   * send is one that was abandoned through no fault of its event, for example because the producer
+   * was closed. After a cancellation, this method calls {@link #withdrawAll}, so the caller has to
+   * request the rescan that is described there.
    */
   boolean settle(long maxMillis) throws StoreException, InterruptedException {
     boolean anyRefused = false;
@@ -147,7 +153,9 @@ final class Dispatch {
 
   /**
    * Acts on the acknowledgements, discards the refusals, and returns how many outcomes have
-   * arrived. The engine calls this method when it finishes. The refusals are discarded because the producer may already be closed at that time, and sends then fail through no fault of their events.
+   * arrived. The engine calls this method when it finishes. The refusals are discarded because the
+   * producer may already be closed at that time, and sends then fail through no fault of their
+   * events.
    */
   int settleAcknowledged(long maxMillis) throws InterruptedException {
     List<Outcomes.Outcome> taken = outcomes.take(maxMillis);

@@ -39,13 +39,19 @@ public final class Engine implements AutoCloseable {
 
   /**
    * The time between two periodic rescans.
- *
- * <p>An event is <i>held</i> if it has to wait, for example behind a parked event. The engine passes such an event to {@link StoreSession#hold}, after which normal reads skip the event. A <i>rescan</i> makes the next reads consider all unpublished events again, including the held ones.
- *
- * <p>The engine requests a rescan as soon as it knows that held events can be sent. The periodic rescan covers two cases in which the engine does not know that reads are skipping an event that can be sent:
+   *
+   * <p>An event is <i>held</i> if it has to wait, for example behind a parked event. The engine
+   * passes such an event to {@link StoreSession#hold}, after which normal reads skip the event. A
+   * <i>rescan</i> makes the next reads consider all unpublished events again, including the held
+   * ones.
+   *
+   * <p>The engine requests a rescan as soon as it knows that held events can be sent. The periodic
+   * rescan covers two cases in which the engine does not know that reads are skipping an event that
+   * can be sent:
    *
    * <ul>
-   *   <li>An operator has asked for stored events to be published again. One of those events became held while it was being queued for that purpose.
+   *   <li>An operator has asked for stored events to be published again. One of those events became
+   *       held while it was being queued for that purpose.
    *   <li>Someone has changed the database manually, so that reads treat an event as held.
    * </ul>
    */
@@ -104,13 +110,18 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Acts on the outcomes of earlier sends, and adds the next messages to the sender. The outcome of a send is either Kafka's acknowledgement or a {@link Refusal}. If there is nothing to send, this method waits only briefly.
+   * Acts on the outcomes of earlier sends, and adds the next messages to the sender. The outcome of
+   * a send is either Kafka's acknowledgement or a {@link Refusal}. If there is nothing to send,
+   * this method waits only briefly.
    *
    * @return whether the sender was ready to send more messages
    */
   public boolean poll() throws StoreException, InterruptedException {
     destination.declare(sender.cluster(), StoreException.Kind.TRANSIENT);
-    // Wait for the sender first, and only then act on the outcomes. Suppose that event A is refused during the wait, which makes the sender ready. The sender's queue may contain event B, which must not arrive before A. Acting on the refusal removes B from the queue, and that has to happen before anything more is sent.
+    // Wait for the sender first, and only then act on the outcomes. Suppose that event A is refused
+    // during the wait, which makes the sender ready. The sender's queue may contain event B, which
+    // must not arrive before A. Acting on the refusal removes B from the queue, and that has to
+    // happen before anything more is sent.
     boolean isReady = sender.awaitReady(MAX_WAIT_MILLIS);
     settle(0);
     if (buckets.refresh(session, destination, inFlight, time.nanos())) {
@@ -192,7 +203,9 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Reads the next batch and sends it. Before any row of the batch is sent or passed to {@link StoreSession#hold}, the store must confirm two things: that the session still owned its buckets when it read the rows, and that the rows are durable.
+   * Reads the next batch and sends it. Before any row of the batch is sent or passed to {@link
+   * StoreSession#hold}, the store must confirm two things: that the session still owned its buckets
+   * when it read the rows, and that the rows are durable.
    */
   private void read() throws StoreException, InterruptedException {
     // Discard pending wake-ups, because the query below finds the events that they announced.

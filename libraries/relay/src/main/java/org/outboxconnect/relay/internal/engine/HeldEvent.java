@@ -9,9 +9,13 @@ import org.outboxconnect.relay.store.Parked.State;
  * attempts to send the event. {@link HeldEvents} tracks all such events.
  *
  * <p>If an event is parked for a failure in an SMT or a converter, the relay retries it
- * automatically, a limited number of times. The database stores the event's attempts and the reason for parking it, but no separate count of these retries. This class derives that count as follows.
+ * automatically, a limited number of times. The database stores the event's attempts and the reason
+ * for parking it, but no separate count of these retries. This class derives that count as follows.
  *
- * <p>When the event is parked, {@link #attempts} is set to a starting value. Each failed retry adds one, so the number of failed retries is the attempts minus the starting value. The starting value depends only on the reason and on the configured maximum of attempts. A relay can therefore compute that value again after it has loaded the event from the database.
+ * <p>When the event is parked, {@link #attempts} is set to a starting value. Each failed retry adds
+ * one, so the number of failed retries is the attempts minus the starting value. The starting value
+ * depends only on the reason and on the configured maximum of attempts. A relay can therefore
+ * compute that value again after it has loaded the event from the database.
  */
 final class HeldEvent {
 
@@ -79,8 +83,11 @@ final class HeldEvent {
   /**
    * The starting value of {@link #attempts} for an event that is parked for a failure in an SMT or
    * a converter. The value is the number of attempts after which such an event is parked.
- *
- * <p>To learn the exception, the connector tries to reproduce the failure with a copy of the SMTs and converters. If the failure recurs, the event is parked after one attempt. Otherwise, the exception stays unknown, and the event is parked after {@code maxAttempts} attempts, with the reason {@link Refusal#UNKNOWN_IN_CHAIN}.
+   *
+   * <p>To learn the exception, the connector tries to reproduce the failure with a copy of the SMTs
+   * and converters. If the failure recurs, the event is parked after one attempt. Otherwise, the
+   * exception stays unknown, and the event is parked after {@code maxAttempts} attempts, with the
+   * reason {@link Refusal#UNKNOWN_IN_CHAIN}.
    */
   private int attemptsBeforeParking(int maxAttempts) {
     return reason.equals(Refusal.UNKNOWN_IN_CHAIN) ? maxAttempts : 1;

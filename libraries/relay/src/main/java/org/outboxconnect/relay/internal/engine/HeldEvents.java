@@ -29,7 +29,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the events that cannot be published, and the aggregates whose later events wait for them.
- * In this class, a <i>held</i> event is an event that has itself failed, not an event that waits behind another. The relay retries a held event a limited number of times. Each of these attempts is recorded in the database before it is made, so that a crash does not reset the count of attempts. The relay parks the event if the event has used up its attempts, or if a retry cannot succeed.
+ * In this class, a <i>held</i> event is an event that has itself failed, not an event that waits
+ * behind another. The relay retries a held event a limited number of times. Each of these attempts
+ * is recorded in the database before it is made, so that a crash does not reset the count of
+ * attempts. The relay parks the event if the event has used up its attempts, or if a retry cannot
+ * succeed.
  *
  * <p>An event that was parked for a failure in an SMT or a converter still gets a few automatic
  * retries (see {@link ParkedRetries}). Before such a retry, the relay <i>probes</i> the event: it
@@ -115,9 +119,13 @@ public final class HeldEvents {
   }
 
   /**
-   * Reloads the parked events from the store, because an operator may have discarded a parked event or released it for a retry. The reload happens once a second while events are held, and less often if 100 or more are held.
- *
- * <p>If a held event has disappeared from the store, the events that have waited behind it can be sent. Normal reads skip those events, so this method requests a <i>rescan</i>. A rescan makes the next reads consider all unpublished events again.
+   * Reloads the parked events from the store, because an operator may have discarded a parked event
+   * or released it for a retry. The reload happens once a second while events are held, and less
+   * often if 100 or more are held.
+   *
+   * <p>If a held event has disappeared from the store, the events that have waited behind it can be
+   * sent. Normal reads skip those events, so this method requests a <i>rescan</i>. A rescan makes
+   * the next reads consider all unpublished events again.
    *
    * @param now whether to reload at once, even if no event is held or the interval has not passed
    */
@@ -147,7 +155,11 @@ public final class HeldEvents {
    * Converts a stored entry into a held event.
    *
    * <p>An event can name its own topic, if that topic is in the relay's setting {@code
-   * explicit.topics}. During a rolling deployment, another relay can park such an event although this relay would accept it. A relay with a shorter list parks the event because the topic is not listed. A relay of a release without that setting parks the event because it cannot read the payload, in which the topic is stored. So if this relay's list is not empty, this relay retries the events that were parked for either of these two reasons.
+   * explicit.topics}. During a rolling deployment, another relay can park such an event although
+   * this relay would accept it. A relay with a shorter list parks the event because the topic is
+   * not listed. A relay of a release without that setting parks the event because it cannot read
+   * the payload, in which the topic is stored. So if this relay's list is not empty, this relay
+   * retries the events that were parked for either of these two reasons.
    */
   private HeldEvent heldAs(Parked parked) {
     boolean mayPassNow =
@@ -223,7 +235,8 @@ public final class HeldEvents {
   }
 
   /**
-   * Starts a probe for each of the given rows whose event is parked and has not passed a probe yet. Returns the remaining rows, which need no probe.
+   * Starts a probe for each of the given rows whose event is parked and has not passed a probe yet.
+   * Returns the remaining rows, which need no probe.
    */
   List<EventRow> probeParked(
       List<EventRow> due, Function<EventRow, CompletableFuture<Boolean>> probe) {

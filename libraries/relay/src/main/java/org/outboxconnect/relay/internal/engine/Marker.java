@@ -19,9 +19,13 @@ import org.slf4j.LoggerFactory;
  * Marks events as published in the database, once Kafka has acknowledged them. An event counts as
  * in flight from its send until it is marked.
  *
- * <p>Marking events takes longer than reading and sending them. During a backlog, most events are therefore marked in the background, on a second connection.
+ * <p>Marking events takes longer than reading and sending them. During a backlog, most events are
+ * therefore marked in the background, on a second connection.
  *
- * <p>The relay's main connection is called the <i>session</i> ({@link StoreSession}). The session owns the relay's buckets and reads their events. The second connection does not have to own any buckets, because an acknowledged event counts as published whoever owns its bucket. If the second connection fails to mark some events, the session marks them.
+ * <p>The relay's main connection is called the <i>session</i> ({@link StoreSession}). The session
+ * owns the relay's buckets and reads their events. The second connection does not have to own any
+ * buckets, because an acknowledged event counts as published whoever owns its bucket. If the second
+ * connection fails to mark some events, the session marks them.
  */
 public final class Marker implements AutoCloseable {
 
@@ -33,7 +37,8 @@ public final class Marker implements AutoCloseable {
 
   /**
    * The divisor for the session's share of the marking. When events are marked in the background,
-   * the session still marks {@code 1 / SESSION_SHARE} of them itself. That share is small because the session also has to read the events. Both connections are then equally busy.
+   * the session still marks {@code 1 / SESSION_SHARE} of them itself. That share is small because
+   * the session also has to read the events. Both connections are then equally busy.
    */
   private static final int SESSION_SHARE = 5;
 
@@ -104,7 +109,10 @@ public final class Marker implements AutoCloseable {
    * Marks the acknowledged events, and commits synchronously in the session. That commit confirms
    * that the rows just read are durable, so that they may be sent.
    *
-   * <p>After a crash, every unmarked event is sent again. The limit on events in flight thus bounds the number of duplicates. Events that are being marked in the background still count as in flight while the next events are sent. This method therefore marks in the background only if the acknowledged events and the next events together stay within that limit.
+   * <p>After a crash, every unmarked event is sent again. The limit on events in flight thus bounds
+   * the number of duplicates. Events that are being marked in the background still count as in
+   * flight while the next events are sent. This method therefore marks in the background only if
+   * the acknowledged events and the next events together stay within that limit.
    *
    * @param nextEvents how many events are about to be sent
    */
@@ -143,7 +151,8 @@ public final class Marker implements AutoCloseable {
    * other closely thus share a commit, which matters because each commit delays the next event.
    *
    * <p>Marking is never deferred while any event is parked or being retried (see {@link
-   * HeldEvents}). When a retry of such an event succeeds, the later events of its aggregate still wait until the event is marked. Deferring would delay those later events.
+   * HeldEvents}). When a retry of such an event succeeds, the later events of its aggregate still
+   * wait until the event is marked. Deferring would delay those later events.
    */
   void markAfterSending() throws StoreException {
     if (time.nanos() - nextGroupNanos >= 0 || !held.events().isEmpty()) {

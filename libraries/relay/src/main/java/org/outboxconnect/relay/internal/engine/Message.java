@@ -14,8 +14,14 @@ import org.outboxconnect.records.internal.header.SendTimes;
  * An event that is ready to be sent.
  *
  * @param payload the payload as it is stored; {@code format} decodes it into the record's value
- * @param original the parts of the application's original Kafka record, such as its key and headers. Such a record exists only if the application wrote the event through {@code OutboxProducer}, a Kafka producer that writes to the outbox; otherwise this component is null. In the published record, the original headers precede the headers that the relay adds
- * @param timestampExpiry the time, in epoch milliseconds, until which the published record keeps the timestamp of the original record. If the relay sends the record later, the record gets the current time instead, so that the topic's retention does not delete it at once; see {@link SendTimes#expiry}
+ * @param original the parts of the application's original Kafka record, such as its key and
+ *     headers. Such a record exists only if the application wrote the event through {@code
+ *     OutboxProducer}, a Kafka producer that writes to the outbox; otherwise this component is
+ *     null. In the published record, the original headers precede the headers that the relay adds
+ * @param timestampExpiry the time, in epoch milliseconds, until which the published record keeps
+ *     the timestamp of the original record. If the relay sends the record later, the record gets
+ *     the current time instead, so that the topic's retention does not delete it at once; see
+ *     {@link SendTimes#expiry}
  */
 public record Message(
     Outcomes.Receipt receipt,
@@ -46,7 +52,10 @@ public record Message(
   }
 
   /**
-   * Calls the action for each header that the relay adds, in order. For an event that was written through {@code OutboxProducer}, the relay adds only the headers that identify the delivery, such as {@code eventId}. For any other event, the relay adds all of {@code headers}, followed by the header {@code id}. Debezium's outbox transform, EventRouter, also puts {@code id} last.
+   * Calls the action for each header that the relay adds, in order. For an event that was written
+   * through {@code OutboxProducer}, the relay adds only the headers that identify the delivery,
+   * such as {@code eventId}. For any other event, the relay adds all of {@code headers}, followed
+   * by the header {@code id}. Debezium's outbox transform, EventRouter, also puts {@code id} last.
    */
   public void forEachHeader(BiConsumer<String, String> action) {
     if (original != null) {

@@ -19,9 +19,15 @@ import org.slf4j.LoggerFactory;
  * Tracks the topics and partitions that currently refuse all events. Such a state is called an
  * <i>outage</i>. The affected events are <i>suspended</i>, which means that they wait in the
  * outbox. After each backoff, one of these events is sent to test whether the outage has ended.
- * This class calls that event the <i>probe</i>. The other events stay suspended until Kafka has acknowledged the probe. If they were sent together with the probe, the outage could end between two events, and the later event would reach Kafka before the refused one.
+ * This class calls that event the <i>probe</i>. The other events stay suspended until Kafka has
+ * acknowledged the probe. If they were sent together with the probe, the outage could end between
+ * two events, and the later event would reach Kafka before the refused one.
  *
- * <p>To find an outage's first probe, this class requests a <i>rescan</i>, in which the relay reads the unpublished events again from the start. The first affected event that the relay then sends becomes the probe, so the probe is the oldest unpublished event of its aggregate. Later tests send the same event again without a rescan, so their cost does not depend on how many events are waiting.
+ * <p>To find an outage's first probe, this class requests a <i>rescan</i>, in which the relay reads
+ * the unpublished events again from the start. The first affected event that the relay then sends
+ * becomes the probe, so the probe is the oldest unpublished event of its aggregate. Later tests
+ * send the same event again without a rescan, so their cost does not depend on how many events are
+ * waiting.
  */
 final class Outages {
 
@@ -58,7 +64,9 @@ final class Outages {
   }
 
   /**
-   * The outages by aggregate type. An event's partition is computed from its aggregate ID and the topic's number of partitions. All outages of one type use the same number of partitions, so an event never belongs to more than one outage.
+   * The outages by aggregate type. An event's partition is computed from its aggregate ID and the
+   * topic's number of partitions. All outages of one type use the same number of partitions, so an
+   * event never belongs to more than one outage.
    */
   private final Map<@Nullable String, List<Outage>> byType = new HashMap<>();
 
@@ -126,7 +134,9 @@ final class Outages {
             .toList()) {
       Event probe = outage.probe;
       if (probe != null && outage.repeatsProbe && !isParked.test(probe)) {
-        // Clear repeatsProbe until sent() reports that the caller has sent this probe. The caller may never send it, because another relay may already have published the event. repeatsProbe then stays false, so the next call of this method looks for a new probe.
+        // Clear repeatsProbe until sent() reports that the caller has sent this probe. The caller
+        // may never send it, because another relay may already have published the event.
+        // repeatsProbe then stays false, so the next call of this method looks for a new probe.
         outage.repeatsProbe = false;
         due.add(probe);
       } else {
@@ -156,7 +166,8 @@ final class Outages {
   }
 
   /**
-   * Makes each outage find a new probe. Call it when this relay's buckets have changed, because another relay may have become responsible for the current probes.
+   * Makes each outage find a new probe. Call it when this relay's buckets have changed, because
+   * another relay may have become responsible for the current probes.
    */
   void replaceProbes() {
     all().forEach(outage -> outage.repeatsProbe = false);

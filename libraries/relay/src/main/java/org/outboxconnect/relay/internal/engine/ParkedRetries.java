@@ -10,14 +10,15 @@ import java.util.function.Predicate;
 /**
  * Decides when a relay retries an event that is parked because an SMT or a converter failed.
  *
- * <p>A <i>real retry</i> hands the event to Kafka Connect to be sent. If a real retry fails, it
- * can stop or block the Connect task. So the event is first <i>probed</i>: another thread runs it
+ * <p>A <i>real retry</i> hands the event to Kafka Connect to be sent. If a real retry fails, it can
+ * stop or block the Connect task. So the event is first <i>probed</i>: another thread runs it
  * through the SMTs and converters without sending it. Such a probe is unrelated to the CDC relay's
  * test row, which is also called a probe. Probes are repeated as often as necessary, and the event
  * is sent only when it has passed a probe.
  *
- * <p>A real retry can still fail, because a probe can give a wrong result, and because a probe that cannot be run counts as passed. Each such failure can stop or block the task, so the number of real retries is limited. Not
- * thread-safe.
+ * <p>A real retry can still fail, because a probe can give a wrong result, and because a probe that
+ * cannot be run counts as passed. Each such failure can stop or block the task, so the number of
+ * real retries is limited. Not thread-safe.
  *
  * @param <K> identifies an event
  */

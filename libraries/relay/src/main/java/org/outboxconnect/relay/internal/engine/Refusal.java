@@ -18,7 +18,8 @@ import org.outboxconnect.contract.internal.Causes;
  *
  * <p>Under Kafka Connect, the worker can report a record as not published before the producer has
  * reported the error. The refusal is then created without an error, and {@link #explain} adds the
- * error later. Adding the error can change the refusal's {@link Consequence}, so a caller can rely on such a refusal only once the worker has moved on to the next record.
+ * error later. Adding the error can change the refusal's {@link Consequence}, so a caller can rely
+ * on such a refusal only once the worker has moved on to the next record.
  */
 public final class Refusal {
 
@@ -46,7 +47,8 @@ public final class Refusal {
   /** What the relay does with the refused event. */
   public enum Consequence {
     /**
-     * The event and all other events of its topic or partition wait until that topic or partition accepts records again. Such a refusal is called an <i>outage</i>.
+     * The event and all other events of its topic or partition wait until that topic or partition
+     * accepts records again. Such a refusal is called an <i>outage</i>.
      */
     SUSPEND_TOPIC,
     /** The event is retried without limit, because nothing shows that it is at fault. */
@@ -65,7 +67,8 @@ public final class Refusal {
   /**
    * Creates a refusal whose error is not known yet.
    *
-   * @param isOutageByDefault whether to assume an outage of the whole topic until {@link #explain} adds the producer's error
+   * @param isOutageByDefault whether to assume an outage of the whole topic until {@link #explain}
+   *     adds the producer's error
    */
   public Refusal(boolean isOutageByDefault) {
     this(isOutageByDefault ? Consequence.SUSPEND_TOPIC : Consequence.COUNT_ATTEMPT, null, false);
@@ -151,7 +154,8 @@ public final class Refusal {
   }
 
   /**
-   * Whether every other record for the same topic, or for the affected {@link #partition()}, would have been refused too.
+   * Whether every other record for the same topic, or for the affected {@link #partition()}, would
+   * have been refused too.
    */
   public boolean isOutage() {
     return consequence() == Consequence.SUSPEND_TOPIC;

@@ -73,14 +73,18 @@ public class RelaySettings extends AbstractConfig {
   private static final String WAIT = "wait";
 
   /**
-   * Extra bytes that are added to the size limit for stored events. The relay does not load a stored event that exceeds that limit.
- *
- * <p>A stored event can be larger than its Kafka record, because it may be encoded in Base64 and may have headers that are not sent. The limit for stored events is therefore twice the size limit for records, plus these extra bytes.
+   * Extra bytes that are added to the size limit for stored events. The relay does not load a
+   * stored event that exceeds that limit.
+   *
+   * <p>A stored event can be larger than its Kafka record, because it may be encoded in Base64 and
+   * may have headers that are not sent. The limit for stored events is therefore twice the size
+   * limit for records, plus these extra bytes.
    */
   private static final long STORED_MARGIN_BYTES = 1024 * 1024;
 
   /**
-   * The topic to which the CDC relay may send invalid events. The name is reserved for that purpose, so no event may have this topic as its destination.
+   * The topic to which the CDC relay may send invalid events. The name is reserved for that
+   * purpose, so no event may have this topic as its destination.
    */
   private static final String QUARANTINE_TOPIC = "outbox.quarantine";
 
@@ -230,7 +234,8 @@ public class RelaySettings extends AbstractConfig {
    * Whether one relay should own all buckets. This applies only to a host that normally divides the
    * buckets among the running relays.
    *
-   * @param keepsOrder whether the store keeps the order of events across aggregates when one relay owns all buckets. If false, the store keeps only the order within each aggregate
+   * @param keepsOrder whether the store keeps the order of events across aggregates when one relay
+   *     owns all buckets. If false, the store keeps only the order within each aggregate
    */
   protected boolean wantsOneOwner(boolean keepsOrder) {
     return false;

@@ -27,7 +27,8 @@ public interface Sender {
    *
    * <p>After a message has been refused, the sender must not send later messages of the same
    * aggregate until the next call of {@link #awaitReady} has returned. Those messages would reach
-   * Kafka before the refused one. While the sender holds them back, the engine learns of the refusal, and removes them from the queue with {@link #withdraw}.
+   * Kafka before the refused one. While the sender holds them back, the engine learns of the
+   * refusal, and removes them from the queue with {@link #withdraw}.
    */
   void add(List<Message> messages) throws InterruptedException;
 
@@ -40,7 +41,9 @@ public interface Sender {
   }
 
   /**
-   * Whether the host can publish binary payloads and tombstones. The outbox stores both in an encoded form, as text. The result is false if the host would publish that text instead of the original bytes or the tombstone's null value.
+   * Whether the host can publish binary payloads and tombstones. The outbox stores both in an
+   * encoded form, as text. The result is false if the host would publish that text instead of the
+   * original bytes or the tombstone's null value.
    */
   default boolean carriesBytes() {
     return true;

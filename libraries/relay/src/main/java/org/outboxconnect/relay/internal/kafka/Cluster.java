@@ -15,8 +15,8 @@ final class Cluster implements AutoCloseable {
   private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /**
-   * How long Kafka may go without answering before it counts as unreachable. By then, two probes in a row have
-   * failed.
+   * How long Kafka may go without answering before it counts as unreachable. By then, two probes in
+   * a row have failed.
    */
   private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(20);
 
@@ -37,13 +37,17 @@ final class Cluster implements AutoCloseable {
   }
 
   /**
-   * The cluster's ID; null until Kafka has answered. The ID can change, because the configured broker address can later point to another cluster.
+   * The cluster's ID; null until Kafka has answered. The ID can change, because the configured
+   * broker address can later point to another cluster.
    */
   @Nullable String id() {
     return id;
   }
 
-  /** Requests the cluster's ID, and waits up to 10 seconds for the answer. An answer shows that Kafka is reachable and accepts the relay's credentials. */
+  /**
+   * Requests the cluster's ID, and waits up to 10 seconds for the answer. An answer shows that
+   * Kafka is reachable and accepts the relay's credentials.
+   */
   void connect() throws ExecutionException, InterruptedException {
     try {
       id = TopicAdmin.await(admin.cluster());

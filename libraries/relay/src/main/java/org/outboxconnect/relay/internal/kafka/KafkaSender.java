@@ -45,7 +45,10 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * The number of batches that the producer may split between two periodic checks. Kafka clients up to 4.1 split and retry a batch without end if the batch exceeds the topic's size limit. If the splits exceed this number, this sender assumes that the producer is in that loop, and reduces the batch size.
+   * The number of batches that the producer may split between two periodic checks. Kafka clients up
+   * to 4.1 split and retry a batch without end if the batch exceeds the topic's size limit. If the
+   * splits exceed this number, this sender assumes that the producer is in that loop, and reduces
+   * the batch size.
    */
   private static final int MAX_SPLITS_PER_CHECK = 20;
 
@@ -125,7 +128,9 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   }
 
   /**
-   * Warns about each listed topic that is missing, or that the relay may not write to. The list comes from the application's settings. A record that the application sends goes through the outbox only if its topic is listed.
+   * Warns about each listed topic that is missing, or that the relay may not write to. The list
+   * comes from the application's settings. A record that the application sends goes through the
+   * outbox only if its topic is listed.
    *
    * <p>Only this warning reveals a misspelled name in the list. Suppose that the list contains
    * {@code ordres} instead of {@code orders}. The application's sends to {@code orders} then bypass
@@ -169,7 +174,10 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   /**
    * Returns the Kafka cluster's ID, or null while this sender is disconnected.
    *
-   * <p>The relay announces the result to the other relays of the outbox. A relay that is stopping takes an announced ID as a sign that another relay can publish its remaining events, and leaves those events to that relay. A disconnected relay could not publish them, so this method returns null even if the ID is known.
+   * <p>The relay announces the result to the other relays of the outbox. A relay that is stopping
+   * takes an announced ID as a sign that another relay can publish its remaining events, and leaves
+   * those events to that relay. A disconnected relay could not publish them, so this method returns
+   * null even if the ID is known.
    */
   @Override
   public @Nullable String cluster() {
@@ -217,7 +225,11 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     OrderedProducer current = producer;
     if (current != null && current.isBroken()) {
       // A producer can break, for example after a failed send. A broken producer cancels all its
-      // messages, and the relay then reads their events from the outbox again. The cancellations are reported one at a time. Suppose that event A and a later event B were in flight, and that only A has been cancelled so far. To keep the events in order, the relay must not read A again until B has been cancelled too. So call closeProducer here, which waits until every message has been cancelled.
+      // messages, and the relay then reads their events from the outbox again. The cancellations
+      // are reported one at a time. Suppose that event A and a later event B were in flight, and
+      // that only A has been cancelled so far. To keep the events in order, the relay must not read
+      // A again until B has been cancelled too. So call closeProducer here, which waits until every
+      // message has been cancelled.
       closeProducer();
       if (current.owesOutcomes()) {
         throw abandonSession();
@@ -295,7 +307,9 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   }
 
   /**
-   * Sends the queued messages that fit the {@link SendWindow}, which limits the bytes in flight. Call this method after a poll of the outbox, but only if {@link #awaitReady} has returned true during that poll.
+   * Sends the queued messages that fit the {@link SendWindow}, which limits the bytes in flight.
+   * Call this method after a poll of the outbox, but only if {@link #awaitReady} has returned true
+   * during that poll.
    */
   public void release() throws InterruptedException {
     OrderedProducer current = requireNonNull(producer);

@@ -31,7 +31,9 @@ import org.outboxconnect.relay.internal.engine.Refusal;
  * aggregate whose send has failed.
  *
  * <p>A plain Kafka producer goes on sending after a record has been refused or has expired. This
- * class cancels the aggregate's later messages instead. A later message may already be in the Kafka producer's buffer. The only way to cancel that message is to close the producer from within the callback of the failed send. Closing cancels all other buffered messages too.
+ * class cancels the aggregate's later messages instead. A later message may already be in the Kafka
+ * producer's buffer. The only way to cancel that message is to close the producer from within the
+ * callback of the failed send. Closing cancels all other buffered messages too.
  *
  * <p>A {@link Message} is an event that has been prepared for sending. The <i>outcome</i> of a
  * message is either Kafka's acknowledgement or a {@link Refusal}. An <i>outage</i> is a refusal
@@ -65,9 +67,13 @@ final class OrderedProducer {
   private record Sent(
       Receipt receipt, String aggregate, int partitions, @Nullable Integer ownIndex, int size) {
     /**
-     * Returns the partition whose events have to wait if this message fails, or {@code Partition.ALL} if all events of the topic have to wait.
- *
- * <p>To decide whether an event has to wait, the relay computes the event's partition from its aggregate ID. If this message's partition follows from its aggregate ID too, the relay can recognize the other events for that partition, and only those events wait. If the partition was chosen in any other way, the relay cannot recognize them, so the whole topic waits.
+     * Returns the partition whose events have to wait if this message fails, or {@code
+     * Partition.ALL} if all events of the topic have to wait.
+     *
+     * <p>To decide whether an event has to wait, the relay computes the event's partition from its
+     * aggregate ID. If this message's partition follows from its aggregate ID too, the relay can
+     * recognize the other events for that partition, and only those events wait. If the partition
+     * was chosen in any other way, the relay cannot recognize them, so the whole topic waits.
      */
     Partition partition() {
       return ownIndex == null
@@ -228,7 +234,12 @@ final class OrderedProducer {
     synchronized (this) {
       boolean isLast = lastOfAggregate.remove(sent.aggregate, sent);
       Refusal refusal = error == null ? null : refusalOf(sent, error, isFatal);
-      // An application can write events to the outbox through Kafka's producer API, for example with a KafkaTemplate. The aggregate type of those events starts with TYPE_PREFIX. They must keep their order even if their keys differ, so cancelling the later messages of one aggregate is not enough. If an outage makes such an event fail, close the wrapped producer, which cancels all later messages. That is unnecessary for a probe (size 0), because nothing is sent behind a probe.
+      // An application can write events to the outbox through Kafka's producer API, for example
+      // with a KafkaTemplate. The aggregate type of those events starts with TYPE_PREFIX. They must
+      // keep their order even if their keys differ, so cancelling the later messages of one
+      // aggregate is not enough. If an outage makes such an event fail, close the wrapped producer,
+      // which cancels all later messages. That is unnecessary for a probe (size 0), because nothing
+      // is sent behind a probe.
       boolean isOvertaken =
           refusal != null
               && refusal != Refusal.CANCELLED
@@ -273,8 +284,10 @@ final class OrderedProducer {
   }
 
   /**
-   * Closes the producer if messages are waiting for a partition that has no leader. The outcome of those messages is then a {@link Refusal}. Otherwise they would stay in flight until they expire, and would fill the {@link SendWindow} in the meantime. If
-   * only probes are waiting, the producer stays open.
+   * Closes the producer if messages are waiting for a partition that has no leader. The outcome of
+   * those messages is then a {@link Refusal}. Otherwise they would stay in flight until they
+   * expire, and would fill the {@link SendWindow} in the meantime. If only probes are waiting, the
+   * producer stays open.
    */
   void abandonLeaderless() {
     List<Sent> waiting;

@@ -12,7 +12,8 @@ import org.apache.kafka.common.TopicPartitionInfo;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Kafka has reported about a topic. The facts are requested with the producer's credentials, so they depend on the producer's ACLs. This class calls those credentials the <i>login</i>.
+ * What Kafka has reported about a topic. The facts are requested with the producer's credentials,
+ * so they depend on the producer's ACLs. This class calls those credentials the <i>login</i>.
  *
  * @param settings the topic's settings; null if the login may not read them
  */
@@ -42,7 +43,8 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
     Map<Integer, Integer> doubtful = new HashMap<>();
     for (TopicPartitionInfo partition : topic.partitions()) {
       int inSync = partition.isr().size();
-      // A partition whose replicas are all in sync always has enough of them, because recent brokers cap min.insync.replicas at the partition's number of replicas.
+      // A partition whose replicas are all in sync always has enough of them, because recent
+      // brokers cap min.insync.replicas at the partition's number of replicas.
       boolean lacksReplica = inSync < partition.replicas().size();
       if (partition.leader() == null || partition.leader().id() < 0) {
         unavailable.add(partition.partition());
@@ -113,7 +115,8 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
     static Settings of(Config config) {
       boolean checksTime = !text(config, "message.timestamp.type").equals("LogAppendTime");
       // Before Kafka 4.0, message.timestamp.difference.max.ms is the default for both
-      // message.timestamp.before.max.ms and message.timestamp.after.max.ms. If the broker does not report message.timestamp.difference.max.ms, as in Kafka 4.0, the default is "no limit".
+      // message.timestamp.before.max.ms and message.timestamp.after.max.ms. If the broker does not
+      // report message.timestamp.difference.max.ms, as in Kafka 4.0, the default is "no limit".
       long either = number(config, "message.timestamp.difference.max.ms", Long.MAX_VALUE);
       return new Settings(
           Math.min(

@@ -57,7 +57,10 @@ final class DocumentAdmin implements StoreAdmin {
    * Whether a candidate is an installed outbox. The candidate must have a {@link SharedState},
    * whose version counts the changes to that state. A version above 0 is proof enough.
    *
-   * <p>Version 0 is not proof. If the DynamoDB implementation finds no stored state, it returns an empty state with version 0. It does that for any table with the expected primary key, including a table of the application. For version 0, this method therefore also calls {@code exists()}, which on DynamoDB checks that the table has the outbox's index of pending events.
+   * <p>Version 0 is not proof. If the DynamoDB implementation finds no stored state, it returns an
+   * empty state with version 0. It does that for any table with the expected primary key, including
+   * a table of the application. For version 0, this method therefore also calls {@code exists()},
+   * which on DynamoDB checks that the table has the outbox's index of pending events.
    */
   static boolean isOutbox(EventCollection candidate) {
     return candidate.state().filter(state -> state.version() > 0 || candidate.exists()).isPresent();

@@ -29,7 +29,10 @@ abstract class DocumentInstallable<D extends Definition> implements Installable 
   /**
    * Returns the change that creates the missing objects of this part; empty if nothing is missing.
    *
-   * <p>The installation is refused if the application already uses one of the part's collection names for its own data. If the part is not installed yet, this method checks the names at once, without waiting for the change to run. If several parts are installed together, a conflict is thus found before any of them has been created.
+   * <p>The installation is refused if the application already uses one of the part's collection
+   * names for its own data. If the part is not installed yet, this method checks the names at once,
+   * without waiting for the change to run. If several parts are installed together, a conflict is
+   * thus found before any of them has been created.
    *
    * <p>If the part is installed and only needs an upgrade, the names are not checked until the
    * change runs. The reason is that {@code outboxctl doctor} calls this method too, and may lack

@@ -19,7 +19,10 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
 import org.outboxconnect.storeadmin.Replays;
 
 /**
- * Administers one outbox in a document store. This class computes ages, such as the age of an event, by comparing this machine's clock with times that the writers and relays have stored. An age is therefore inaccurate if this machine's clock differs from the clock of the writer or relay.
+ * Administers one outbox in a document store. This class computes ages, such as the age of an
+ * event, by comparing this machine's clock with times that the writers and relays have stored. An
+ * age is therefore inaccurate if this machine's clock differs from the clock of the writer or
+ * relay.
  */
 final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
     implements OutboxAdmin {

@@ -16,7 +16,9 @@ import org.outboxconnect.storeadmin.ParkedEvents;
 import org.outboxconnect.storeadmin.PendingEvents;
 
 /**
- * Administers the parked events of an outbox in a document store. This class covers only the events that wait for an operator to retry or discard them. Each parked event has an <i>entry</i> ({@link ParkedEntry}), which records that the event is parked, and why.
+ * Administers the parked events of an outbox in a document store. This class covers only the events
+ * that wait for an operator to retry or discard them. Each parked event has an <i>entry</i> ({@link
+ * ParkedEntry}), which records that the event is parked, and why.
  */
 record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
 
@@ -97,8 +99,12 @@ record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
 
   /**
    * Marks the entries of parked events as released, so that the relay retries the events.
- *
- * <p>All relays of the outbox share one record, the {@link SharedState}. The changed entries are stored together with that record, in one compare-and-swap. If another process has changed an entry in the meantime, the compare-and-swap fails, and {@link SharedState#update} tries again. Each attempt reads the entries afresh, so that it does not overwrite the other process's change.
+   *
+   * <p>All relays of the outbox share one record, the {@link SharedState}. The changed entries are
+   * stored together with that record, in one compare-and-swap. If another process has changed an
+   * entry in the meantime, the compare-and-swap fails, and {@link SharedState#update} tries again.
+   * Each attempt reads the entries afresh, so that it does not overwrite the other process's
+   * change.
    */
   @Override
   public void release(List<String> ids) {

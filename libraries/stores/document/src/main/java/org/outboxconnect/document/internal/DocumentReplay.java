@@ -21,7 +21,9 @@ import org.outboxconnect.storeadmin.StoreAdminException;
  * (unpublished) again, so that the relay sends it once more. The events of each aggregate are
  * replayed in order.
  *
- * <p>The operator selects the events to replay, for example by their time or by their IDs. A discarded event is marked as published too, although it was not delivered. Such an event is replayed only if the operator selects it by its ID.
+ * <p>The operator selects the events to replay, for example by their time or by their IDs. A
+ * discarded event is marked as published too, although it was not delivered. Such an event is
+ * replayed only if the operator selects it by its ID.
  */
 final class DocumentReplay implements OutboxAdmin.Replay {
 

@@ -65,12 +65,17 @@ final class DocumentSession implements StoreSession {
     this.inspection = new Inspection(outbox, lease);
     this.retention = new Retention(outbox, store.address);
     this.reader = new EventReader(outbox, store.settings, feed, database.isMetered());
-    // Check that the outbox is installed, by reading the state that its relays share. This check comes first because it gives the clearest error message if the outbox is missing.
+    // Check that the outbox is installed, by reading the state that its relays share. This check
+    // comes first because it gives the clearest error message if the outbox is missing.
     SharedState.read(outbox);
     outbox.requireDurable();
     outbox.rehearse();
     Set<String> abandoned = Set.copyOf(store.abandoned);
-    // store.abandoned lists the leases that earlier sessions of this relay could not end. begin() removes those leases from the database, and stores the new lease. If the database's reply is lost, begin() throws although it has stored the new lease. So keep the new lease on the list until begin() has returned. After such a failure, the next session then removes that lease too.
+    // store.abandoned lists the leases that earlier sessions of this relay could not end. begin()
+    // removes those leases from the database, and stores the new lease. If the database's reply is
+    // lost, begin() throws although it has stored the new lease. So keep the new lease on the list
+    // until begin() has returned. After such a failure, the next session then removes that lease
+    // too.
     store.abandoned.add(lease.id);
     lease.begin(store.instance, abandoned);
     store.abandoned.removeAll(abandoned);
@@ -215,7 +220,11 @@ final class DocumentSession implements StoreSession {
       Map<ParkedEntry, Item> loaded =
           ParkedEntry.load(
               outbox, entry -> buckets.contains(entry.bucket()) || entry.hasWrongBucket());
-      // Some events are parked because their writer has stored them in the wrong bucket. Such an event concerns two buckets: the bucket in which it is stored, and the correct bucket of its aggregate (homeBucket). The owners of both buckets need to know about the event. In particular, the owner of the correct bucket has to hold back the aggregate's later events. Remove the event from the result if this relay owns neither bucket.
+      // Some events are parked because their writer has stored them in the wrong bucket. Such an
+      // event concerns two buckets: the bucket in which it is stored, and the correct bucket of its
+      // aggregate (homeBucket). The owners of both buckets need to know about the event. In
+      // particular, the owner of the correct bucket has to hold back the aggregate's later events.
+      // Remove the event from the result if this relay owns neither bucket.
       loaded
           .entrySet()
           .removeIf(
@@ -242,8 +251,9 @@ final class DocumentSession implements StoreSession {
    * Checks periodically whether a parked event has been published or deleted. A relay that formerly
    * owned the event's bucket can publish the event, and an operator can delete it. Neither action
    * changes the event's {@link ParkedEntry}, so the check has to read the event itself.
- *
- * <p>The checks go through the parked events in turn, and each check reads only one of them. The cost of a check therefore does not depend on the number of parked events.
+   *
+   * <p>The checks go through the parked events in turn, and each check reads only one of them. The
+   * cost of a check therefore does not depend on the number of parked events.
    */
   private boolean isOneGone() {
     if (parkedItems.isEmpty() || System.nanoTime() - nextRecheckNanos < 0) {

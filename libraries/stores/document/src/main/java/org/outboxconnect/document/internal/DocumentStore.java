@@ -27,7 +27,9 @@ final class DocumentStore implements OutboxStore {
   final StoreSettings settings;
 
   /**
-   * The IDs of this relay's earlier sessions that failed to end their {@link Lease}. Those sessions still own their buckets. The next session ends their leases, so that it can take over the buckets without waiting for the leases to expire.
+   * The IDs of this relay's earlier sessions that failed to end their {@link Lease}. Those sessions
+   * still own their buckets. The next session ends their leases, so that it can take over the
+   * buckets without waiting for the leases to expire.
    */
   final Set<String> abandoned = ConcurrentHashMap.newKeySet();
 

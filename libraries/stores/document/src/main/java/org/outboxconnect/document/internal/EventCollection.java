@@ -17,7 +17,9 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
  *
  * <ul>
  *   <li>An <i>item</i> is an event as the store holds it; see {@link Item}.
- *   <li>A <i>pending</i> event is an unpublished event. <li>An event is <i>durable</i> once the store has saved it safely. In MongoDB, for example, the write must have reached a majority of the replica set.
+ *   <li>A <i>pending</i> event is an unpublished event.
+ *   <li>An event is <i>durable</i> once the store has saved it safely. In MongoDB, for example, the
+ *       write must have reached a majority of the replica set.
  *   <li>A <i>held</i> event has to wait, for example behind a parked event. It has been moved out
  *       of the range that normal polls read.
  *   <li>To <i>replay</i> a published event is to make it pending again at an operator's request, so
@@ -46,7 +48,11 @@ public interface EventCollection extends Definition {
    * Like {@link #pending}, but only for the aggregates with the oldest events. The relay calls this
    * method after it has cut a pass short for exceeding {@link #maxPass}.
    *
-   * <p>A pass that is cut short can miss the oldest events. Every event has a sequence number, which is counted separately for each aggregate, so an old event can have a higher number than a new event of another aggregate. In MongoDB, for example, a pass reads the events in the order of these numbers. It may be cut short before it reaches the events with high numbers, however old those events are.
+   * <p>A pass that is cut short can miss the oldest events. Every event has a sequence number,
+   * which is counted separately for each aggregate, so an old event can have a higher number than a
+   * new event of another aggregate. In MongoDB, for example, a pass reads the events in the order
+   * of these numbers. It may be cut short before it reaches the events with high numbers, however
+   * old those events are.
    */
   default Cursor pendingOfOldest(Set<Integer> buckets, boolean includesHeld) {
     return () -> null;
@@ -75,7 +81,9 @@ public interface EventCollection extends Definition {
    * Marks those of the items that are still unpublished as held, so that normal polls do not read
    * them. An implementation may leave any of the items unchanged.
    *
-   * @param stateVersion the version that the caller expects the {@link SharedState} to have (see {@link #state}). If {@link #hidesHeld} is true and the stored version differs, this method marks no item
+   * @param stateVersion the version that the caller expects the {@link SharedState} to have (see
+   *     {@link #state}). If {@link #hidesHeld} is true and the stored version differs, this method
+   *     marks no item
    */
   void hold(List<Item> items, long stateVersion);
 
@@ -85,9 +93,10 @@ public interface EventCollection extends Definition {
   }
 
   /**
-   * Whether held events are invisible to relays that run an earlier release of Outbox Connect. A relay that cannot see a held event would send the later events of the same aggregate ahead of it. So if this method
-   * returns true, a {@link Fence} must keep those relays away from the buckets that have held
-   * events.
+   * Whether held events are invisible to relays that run an earlier release of Outbox Connect. A
+   * relay that cannot see a held event would send the later events of the same aggregate ahead of
+   * it. So if this method returns true, a {@link Fence} must keep those relays away from the
+   * buckets that have held events.
    */
   default boolean hidesHeld() {
     return false;

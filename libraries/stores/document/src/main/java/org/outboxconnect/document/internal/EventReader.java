@@ -32,7 +32,12 @@ import org.outboxconnect.relay.store.StoreSettings;
  * calls {@link StoreSession#rescan} to have all unpublished events considered again. The passes
  * then list the held events too, until one pass over all aggregates is complete.
  *
- * <p>A cursor reads from a snapshot that stays valid for a limited time. The reader cuts a pass short if it exceeds this time. Such a pass can miss the oldest events, because a cursor does not list events by age. In MongoDB, for example, it lists them by their sequence numbers, which are counted separately for each aggregate. An old event with a high number then comes late in the pass. So after a pass has been cut short, the next pass lists only the aggregates with the oldest events.
+ * <p>A cursor reads from a snapshot that stays valid for a limited time. The reader cuts a pass
+ * short if it exceeds this time. Such a pass can miss the oldest events, because a cursor does not
+ * list events by age. In MongoDB, for example, it lists them by their sequence numbers, which are
+ * counted separately for each aggregate. An old event with a high number then comes late in the
+ * pass. So after a pass has been cut short, the next pass lists only the aggregates with the oldest
+ * events.
  */
 final class EventReader implements AutoCloseable {
 
@@ -129,7 +134,9 @@ final class EventReader implements AutoCloseable {
 
   /**
    * Whether to begin a new pass. The result is always true unless the store charges for each read.
-   * With such a store, an idle relay skips most polls, because a pass begins only in three cases. First, the store's change feed has reported a write. Second, the reader expects events, for example because the last pass has found some. Third, the last pass began long enough ago.
+   * With such a store, an idle relay skips most polls, because a pass begins only in three cases.
+   * First, the store's change feed has reported a write. Second, the reader expects events, for
+   * example because the last pass has found some. Third, the last pass began long enough ago.
    */
   private boolean isDue() {
     return feed.takeNews()

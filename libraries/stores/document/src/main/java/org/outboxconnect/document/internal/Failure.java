@@ -55,7 +55,9 @@ public enum Failure {
   }
 
   /**
-   * An exception that states which {@code Failure} has occurred. This module and the stores' implementations throw it. In contrast, the {@code Failure} for an exception of a vendor's SDK has to be derived from that exception.
+   * An exception that states which {@code Failure} has occurred. This module and the stores'
+   * implementations throw it. In contrast, the {@code Failure} for an exception of a vendor's SDK
+   * has to be derived from that exception.
    */
   public static final class Known extends RuntimeException implements Hinted.Failure {
     private static final long serialVersionUID = 1L;

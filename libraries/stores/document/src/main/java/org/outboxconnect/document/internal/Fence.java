@@ -29,7 +29,9 @@ final class Fence {
    * The fence's timeout, which is ten years. The relays remove a member that does not renew its
    * {@link Lease} within its timeout. The fence never renews, so it needs a very long timeout.
    *
-   * <p>Despite this timeout, the outbox's status does not list the fence as a running relay. The status omits a member whose last renewal is clearly older than its timeout. For the fence, the stored time of the last renewal is the epoch (1970), which is more than ten years ago.
+   * <p>Despite this timeout, the outbox's status does not list the fence as a running relay. The
+   * status omits a member whose last renewal is clearly older than its timeout. For the fence, the
+   * stored time of the last renewal is the epoch (1970), which is more than ten years ago.
    */
   private static final long TIMEOUT_MILLIS = TimeUnit.DAYS.toMillis(3_650);
 
@@ -46,7 +48,9 @@ final class Fence {
 
   /**
    * Marks the events as held. If the store hides held events from earlier releases, this method
-   * first adds the events' buckets to the fence in the shared state. It then marks the events only if that state has not changed again. This condition ensures that the buckets are still in the fence when their events become hidden.
+   * first adds the events' buckets to the fence in the shared state. It then marks the events only
+   * if that state has not changed again. This condition ensures that the buckets are still in the
+   * fence when their events become hidden.
    */
   void hold(List<Item> items) {
     if (!outbox.hidesHeld()) {
@@ -70,7 +74,8 @@ final class Fence {
   }
 
   /**
-   * Removes this relay's buckets from the fence. It removes nothing while any of this relay's buckets in the fence still has a held event.
+   * Removes this relay's buckets from the fence. It removes nothing while any of this relay's
+   * buckets in the fence still has a held event.
    */
   void lower(Set<Integer> owned) {
     if (!outbox.hidesHeld() || System.nanoTime() - nextCheckNanos < 0) {

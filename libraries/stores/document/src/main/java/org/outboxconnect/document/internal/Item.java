@@ -44,7 +44,10 @@ public record Item(
   private static final long UNKNOWN_SIZE = 100_000;
 
   /**
-   * The upper limit for the value that is read from an event's field {@code size}. The writer fills in that field, and may overstate the size. The relay parks events that are too large, but must not park an event merely because of a wrong field. A higher value is therefore reduced to this limit.
+   * The upper limit for the value that is read from an event's field {@code size}. The writer fills
+   * in that field, and may overstate the size. The relay parks events that are too large, but must
+   * not park an event merely because of a wrong field. A higher value is therefore reduced to this
+   * limit.
    */
   private static final long MAX_CLAIMED_SIZE = 1024 * 1024;
 
@@ -185,7 +188,8 @@ public record Item(
 
   /**
    * Returns the bucket that is computed from the event's aggregate ID, regardless of the stored
-   * bucket. When an operator has the event published again (a <i>replay</i>), the event is put into the computed bucket.
+   * bucket. When an operator has the event published again (a <i>replay</i>), the event is put into
+   * the computed bucket.
    */
   public int homeBucket() {
     return StoredForm.bucketOf(String.valueOf(event.aggregateId()));

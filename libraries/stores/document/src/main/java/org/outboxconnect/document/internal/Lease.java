@@ -21,7 +21,12 @@ import org.outboxconnect.relay.store.StoreSession;
  * relays, with the buckets that each session owns. An entry in that list is called a <i>member</i>,
  * and is the stored form of a lease. Thread-safe.
  *
- * <p>Expiry does not compare the clocks of different machines. Instead, each member stores a count of its renewals, and the other sessions watch that count. Suppose that session A stops renewing. Session B notes, on its own monotonic timer, when it first saw A's current count. If the count is still the same a whole timeout later, B removes A's member. B cannot have seen that count before A began its last renewal. So A keeps its buckets for at least a timeout from the start of that renewal.
+ * <p>Expiry does not compare the clocks of different machines. Instead, each member stores a count
+ * of its renewals, and the other sessions watch that count. Suppose that session A stops renewing.
+ * Session B notes, on its own monotonic timer, when it first saw A's current count. If the count is
+ * still the same a whole timeout later, B removes A's member. B cannot have seen that count before
+ * A began its last renewal. So A keeps its buckets for at least a timeout from the start of that
+ * renewal.
  */
 final class Lease {
 
@@ -96,7 +101,10 @@ final class Lease {
   }
 
   /**
-   * Whether a member has not renewed for a whole timeout. The caller can safely remove such a member, even though the member may have renewed since the caller read the shared state. The shared state is written with a compare-and-swap, so a renewal in between makes the removal fail.
+   * Whether a member has not renewed for a whole timeout. The caller can safely remove such a
+   * member, even though the member may have renewed since the caller read the shared state. The
+   * shared state is written with a compare-and-swap, so a renewal in between makes the removal
+   * fail.
    */
   private boolean isSilent(String session, SharedState.Member member) {
     long now = nanoTime.getAsLong();
@@ -120,7 +128,9 @@ final class Lease {
   }
 
   /**
-   * Checks that the session still owns its buckets, and throws if it does not. A renewal that began less than a timeout ago is proof enough. Without such a renewal, or if the lease is known to have expired, this method contacts the store and tries to renew.
+   * Checks that the session still owns its buckets, and throws if it does not. A renewal that began
+   * less than a timeout ago is proof enough. Without such a renewal, or if the lease is known to
+   * have expired, this method contacts the store and tries to renew.
    */
   void confirm(String feedProblem) {
     if (hasExpired || nanoTime.getAsLong() - renewedNanos >= timeout.toNanos()) {
@@ -129,7 +139,10 @@ final class Lease {
   }
 
   /**
-   * Returns this session's share, which consists of the number of relays that divide the buckets among themselves, and this relay's index among them. The first call adds this relay to those relays. The relay calls this method every second, so later calls save a read by returning the share that was cached at the last renewal.
+   * Returns this session's share, which consists of the number of relays that divide the buckets
+   * among themselves, and this relay's index among them. The first call adds this relay to those
+   * relays. The relay calls this method every second, so later calls save a read by returning the
+   * share that was cached at the last renewal.
    */
   StoreSession.Share share() {
     if (!isBalanced) {
@@ -164,7 +177,11 @@ final class Lease {
    * relay stores its destination in its member. A relay compares its own destination with the
    * result of this method, and fails if they conflict.
    *
-   * <p>To decide whether a member is alive, this method uses the time of the member's last renewal, which comes from another machine's clock. It cannot watch the count of renewals instead, because a relay that finds a conflict fails before it could see that count change. No other method of the lease relies on another machine's clock, and the ownership of buckets does not depend on this method.
+   * <p>To decide whether a member is alive, this method uses the time of the member's last renewal,
+   * which comes from another machine's clock. It cannot watch the count of renewals instead,
+   * because a relay that finds a conflict fails before it could see that count change. No other
+   * method of the lease relies on another machine's clock, and the ownership of buckets does not
+   * depend on this method.
    */
   Map<Integer, String> destinations() {
     Map<Integer, String> peers = new HashMap<>();
@@ -191,7 +208,9 @@ final class Lease {
 
   /**
    * Returns the buckets that the {@link Fence} owned at the last renewal. The fence is a member
-   * that stands for no real relay. It owns the buckets that contain held events, such as events that wait behind a parked event. A relay of an earlier release may not see held events, and would send later events ahead of them. The fence keeps such a relay from taking those buckets.
+   * that stands for no real relay. It owns the buckets that contain held events, such as events
+   * that wait behind a parked event. A relay of an earlier release may not see held events, and
+   * would send later events ahead of them. The fence keeps such a relay from taking those buckets.
    */
   Set<Integer> fenced() {
     return fenced;

@@ -7,9 +7,13 @@ import org.outboxconnect.relay.store.Parked;
 /**
  * Named values that are stored with an outbox, such as its version.
  *
- * <p>The values are kept in the outbox's state collection. That collection also holds the {@link SharedState} of the relays, and one {@link ParkedEntry} for each parked event. Every release of Outbox Connect decodes each record of the collection, apart from the shared state, as a {@code ParkedEntry}. A value must therefore be stored as a {@code ParkedEntry} too.
+ * <p>The values are kept in the outbox's state collection. That collection also holds the {@link
+ * SharedState} of the relays, and one {@link ParkedEntry} for each parked event. Every release of
+ * Outbox Connect decodes each record of the collection, apart from the shared state, as a {@code
+ * ParkedEntry}. A value must therefore be stored as a {@code ParkedEntry} too.
  *
- * <p>The entry for a value has the state {@code RELEASED} and no bucket. Every release ignores an entry with that combination, so no release mistakes a value for a parked event.
+ * <p>The entry for a value has the state {@code RELEASED} and no bucket. Every release ignores an
+ * entry with that combination, so no release mistakes a value for a parked event.
  */
 public enum Metadata {
   /**

@@ -22,9 +22,13 @@ import org.outboxconnect.contract.internal.Line;
  * copy of that record, for use by one thread.
  *
  * <p>The state changes only by compare-and-swap: an update is stored only if the state still has
- * the version that the update has read. Storing the update is called a <i>swap</i>, and increases the version.
+ * the version that the update has read. Storing the update is called a <i>swap</i>, and increases
+ * the version.
  *
- * <p>Each parked event has a separate record, called an <i>entry</i> ({@link ParkedEntry}). Entries are written only in the transaction of a swap, so a change of an entry also increases the state's version. An update is therefore stored only if neither the state nor an entry has changed since the update read them.
+ * <p>Each parked event has a separate record, called an <i>entry</i> ({@link ParkedEntry}). Entries
+ * are written only in the transaction of a swap, so a change of an entry also increases the state's
+ * version. An update is therefore stored only if neither the state nor an entry has changed since
+ * the update read them.
  */
 final class SharedState {
 
@@ -78,7 +82,8 @@ final class SharedState {
   final NavigableMap<String, Member> members = new TreeMap<>();
 
   /**
-   * A counter that increases whenever an entry is stored or removed, except by {@link #putUnnoticed}. Relays need to read the entries again only when this counter has changed.
+   * A counter that increases whenever an entry is stored or removed, except by {@link
+   * #putUnnoticed}. Relays need to read the entries again only when this counter has changed.
    */
   long entriesVersion;
 

@@ -25,7 +25,8 @@ import org.outboxconnect.relay.store.StoreSession;
 public final class StoredForm {
 
   /**
-   * The version of the layout that this class defines. Each outbox stores the version of its own layout in {@link Metadata#VERSION}.
+   * The version of the layout that this class defines. Each outbox stores the version of its own
+   * layout in {@link Metadata#VERSION}.
    */
   public static final int VERSION = 1;
 
@@ -40,7 +41,8 @@ public final class StoredForm {
   public static final String CREATED_AT = "created_at";
 
   /**
-   * The field that holds an event's bucket. Only unpublished events have this field, so the index on the field stays small.
+   * The field that holds an event's bucket. Only unpublished events have this field, so the index
+   * on the field stays small.
    */
   public static final String PENDING = "pending";
 
@@ -51,7 +53,8 @@ public final class StoredForm {
   public static final String HELD = "relay_held";
 
   /**
-   * The field of a query result that holds the event's size. The database server computes this size during the query, whereas {@link #SIZE} is stored with the event.
+   * The field of a query result that holds the event's size. The database server computes this size
+   * during the query, whereas {@link #SIZE} is stored with the event.
    */
   public static final String MEASURED_SIZE = "measured_size";
 
@@ -60,11 +63,15 @@ public final class StoredForm {
   public static final String REPLAY = "replay";
 
   /**
-   * The field that holds the highest sequence number of an aggregate's events. Each aggregate has a counter record, which contains this field.
+   * The field that holds the highest sequence number of an aggregate's events. Each aggregate has a
+   * counter record, which contains this field.
    */
   public static final String LAST = "last";
 
-  /** The names of the fields that summarize an event. The list omits the event's payload, headers and ID. */
+  /**
+   * The names of the fields that summarize an event. The list omits the event's payload, headers
+   * and ID.
+   */
   public static final List<String> SUMMARY =
       List.of(
           AGGREGATE_TYPE,

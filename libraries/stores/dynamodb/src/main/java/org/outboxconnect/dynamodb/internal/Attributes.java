@@ -30,7 +30,8 @@ public final class Attributes {
   public static final String AGGREGATE = "aggregate";
 
   /**
-   * The sort key of an aggregate's counter. The counter is the item that holds the highest sequence number of the aggregate's events.
+   * The sort key of an aggregate's counter. The counter is the item that holds the highest sequence
+   * number of the aggregate's events.
    */
   public static final long COUNTER = 0;
 
@@ -41,9 +42,13 @@ public final class Attributes {
    * The number that is added to an event's attribute {@code pending} to mark the event as held. A
    * <i>held</i> event has to wait, for example behind a parked event.
    *
-   * <p>The attribute {@code pending} is the partition key of the index of unpublished events, and normally contains the event's bucket. Adding this number therefore moves the event to another partition of the index. Normal polls do not read that partition.
- *
- * <p>The number is 2^64 so that the event's bucket can still be read. Every release of Outbox Connect takes the bucket from the low 64 bits of {@code pending}, and the addition leaves those bits unchanged.
+   * <p>The attribute {@code pending} is the partition key of the index of unpublished events, and
+   * normally contains the event's bucket. Adding this number therefore moves the event to another
+   * partition of the index. Normal polls do not read that partition.
+   *
+   * <p>The number is 2^64 so that the event's bucket can still be read. Every release of Outbox
+   * Connect takes the bucket from the low 64 bits of {@code pending}, and the addition leaves those
+   * bits unchanged.
    */
   private static final BigDecimal HELD = BigDecimal.valueOf(2).pow(64);
 
@@ -74,7 +79,10 @@ public final class Attributes {
     return TransactWriteItem.builder().put(put).build();
   }
 
-  /** Returns an action that puts an item, unless an item with the same key exists. The action detects an existing item by its attribute {@code id}, so the items must have that attribute. */
+  /**
+   * Returns an action that puts an item, unless an item with the same key exists. The action
+   * detects an existing item by its attribute {@code id}, so the items must have that attribute.
+   */
   public static TransactWriteItem insert(String table, Map<String, AttributeValue> item) {
     return action(
         Put.builder()
@@ -162,8 +170,9 @@ public final class Attributes {
   }
 
   /**
-   * Maps each placeholder in the given expressions to its attribute name, such as {@code #kind} to {@code kind}.
-   * Expressions need placeholders, because many attribute names are reserved words in DynamoDB.
+   * Maps each placeholder in the given expressions to its attribute name, such as {@code #kind} to
+   * {@code kind}. Expressions need placeholders, because many attribute names are reserved words in
+   * DynamoDB.
    */
   static Map<String, String> names(String expressions) {
     return Pattern.compile("#(\\w+)")

@@ -9,7 +9,9 @@ import software.amazon.awssdk.services.dynamodb.model.ConditionalCheckFailedExce
 import software.amazon.awssdk.services.dynamodb.model.TransactionConflictException;
 
 /**
- * Runs conditional writes to one table, and retries them while DynamoDB throttles that table. For example, the relay marks events as published with such writes. The relay waits for these writes to finish, so it sends events no faster than the table's capacity allows. Thread-safe.
+ * Runs conditional writes to one table, and retries them while DynamoDB throttles that table. For
+ * example, the relay marks events as published with such writes. The relay waits for these writes
+ * to finish, so it sends events no faster than the table's capacity allows. Thread-safe.
  */
 final class ConditionalWrites {
   private static final int MAX_CONFLICTS = 5;
@@ -19,7 +21,9 @@ final class ConditionalWrites {
   private volatile long lastSuccessNanos = System.nanoTime();
 
   /**
-   * Runs a write with retries, and returns whether its condition held. While the table is throttled, this method keeps retrying until neither this write nor any other has succeeded for a minute. It then throws the last error.
+   * Runs a write with retries, and returns whether its condition held. While the table is
+   * throttled, this method keeps retrying until neither this write nor any other has succeeded for
+   * a minute. It then throws the last error.
    */
   boolean succeeds(Runnable write) {
     long start = System.nanoTime();
@@ -34,7 +38,9 @@ final class ConditionalWrites {
       } catch (TransactionConflictException e) {
         // Retry a few times, because the conflict can be harmless. Each event of an aggregate is
         // stored under its own sequence number. Suppose that two writers both try to use the same
-        // number. The first writer stores its event. The second writer's transaction fails, but it briefly locks the first writer's event. If the relay updates that event at the same moment, it gets this conflict.
+        // number. The first writer stores its event. The second writer's transaction fails, but it
+        // briefly locks the first writer's event. If the relay updates that event at the same
+        // moment, it gets this conflict.
         if (++conflicts == MAX_CONFLICTS) {
           throw e;
         }

@@ -81,7 +81,10 @@ final class DynamoDbEvents extends DynamoDbState {
   }
 
   /**
-   * Fetches the events that polling may have missed. A poll reads the {@link PendingIndex}, which omits an invalid item that lacks the attribute {@code pending} or {@code created_at}. The table's DynamoDB stream does report the insert of such an item. This method therefore returns the events that the stream reported a while ago, and that are still not marked as published.
+   * Fetches the events that polling may have missed. A poll reads the {@link PendingIndex}, which
+   * omits an invalid item that lacks the attribute {@code pending} or {@code created_at}. The
+   * table's DynamoDB stream does report the insert of such an item. This method therefore returns
+   * the events that the stream reported a while ago, and that are still not marked as published.
    */
   @Override
   public List<Item> suspects(Set<Integer> buckets) {
@@ -134,7 +137,8 @@ final class DynamoDbEvents extends DynamoDbState {
   }
 
   /**
-   * Fetches one batch of keys, and retries the unprocessed ones. DynamoDB leaves some keys unprocessed if the result is large or the table is throttled.
+   * Fetches one batch of keys, and retries the unprocessed ones. DynamoDB leaves some keys
+   * unprocessed if the result is large or the table is throttled.
    */
   private List<Item> fetchAtOnce(List<String> keys, boolean withContent) {
     KeysAndAttributes.Builder all =
@@ -192,7 +196,9 @@ final class DynamoDbEvents extends DynamoDbState {
 
   @Override
   public int replay(List<Item> items, String replayHeaders) {
-    // A replay makes published events pending again, so that the relay sends them once more. It stores its identifying headers in each event. The condition skips the events that already have these headers, so that one replay includes each event only once.
+    // A replay makes published events pending again, so that the relay sends them once more. It
+    // stores its identifying headers in each event. The condition skips the events that already
+    // have these headers, so that one replay includes each event only once.
     return update(
         items,
         "SET #pending = :bucket, #replay = :replay REMOVE #published_at, #expires_at",
@@ -220,7 +226,10 @@ final class DynamoDbEvents extends DynamoDbState {
   }
 
   /**
-   * Updates an item, and returns whether the update was applied. The update has the condition that the item still holds the event that was read from it. Without that condition, two things could go wrong. If the item had expired, DynamoDB would create it again. If another event had since been stored under the same key, the update would change that event.
+   * Updates an item, and returns whether the update was applied. The update has the condition that
+   * the item still holds the event that was read from it. Without that condition, two things could
+   * go wrong. If the item had expired, DynamoDB would create it again. If another event had since
+   * been stored under the same key, the update would change that event.
    */
   private boolean update(Item item, String change, String also, Map<String, AttributeValue> given) {
     boolean hasId = !StoredForm.ID.equals(item.invalidField());

@@ -19,7 +19,9 @@ import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;
 import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
 
 /**
- * Reads and writes the state table of an outbox. That table holds one item for each parked event, and one item for the <i>shared state</i>. The shared state records which relay owns which buckets.
+ * Reads and writes the state table of an outbox. That table holds one item for each parked event,
+ * and one item for the <i>shared state</i>. The shared state records which relay owns which
+ * buckets.
  */
 abstract class DynamoDbState extends Tables implements EventCollection {
 
@@ -116,7 +118,8 @@ abstract class DynamoDbState extends Tables implements EventCollection {
     entries.forEach((name, text) -> actions.add(change(name, next.version(), text)));
     try {
       // Use a transaction even for a single item, because a transaction has an idempotency token.
-      // The SDK can retry a write that has in fact succeeded. Without the token, that retry would find the new version, and report a conflict.
+      // The SDK can retry a write that has in fact succeeded. Without the token, that retry would
+      // find the new version, and report a conflict.
       client.transactWriteItems(request -> request.transactItems(actions));
       return true;
     } catch (TransactionCanceledException e) {

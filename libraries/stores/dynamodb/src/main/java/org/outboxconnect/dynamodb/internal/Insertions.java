@@ -11,7 +11,11 @@ import org.outboxconnect.document.internal.Item;
  * Tracks the new events that the table's DynamoDB stream has reported, and that this relay has not
  * marked as published. Thread-safe.
  *
- * <p>The purpose is to find invalid events. Each event is an item of the table, and the relay's polls read only the {@link PendingIndex}. An item that lacks the attribute {@code pending} or {@code created_at} is missing from that index, so no poll finds it. However, the stream reports the item. If an event stays tracked for a long time, it may therefore be such an invalid item, and the relay fetches it by its key.
+ * <p>The purpose is to find invalid events. Each event is an item of the table, and the relay's
+ * polls read only the {@link PendingIndex}. An item that lacks the attribute {@code pending} or
+ * {@code created_at} is missing from that index, so no poll finds it. However, the stream reports
+ * the item. If an event stays tracked for a long time, it may therefore be such an invalid item,
+ * and the relay fetches it by its key.
  */
 final class Insertions {
   private static final int MAX_KEYS = 10_000;
@@ -36,7 +40,9 @@ final class Insertions {
   }
 
   /**
-   * Stops tracking all overdue events, and returns the keys of the overdue events in the given buckets. A new event appears in the {@link PendingIndex} only after a short lag. An event is overdue if it has been tracked for longer than that lag normally lasts.
+   * Stops tracking all overdue events, and returns the keys of the overdue events in the given
+   * buckets. A new event appears in the {@link PendingIndex} only after a short lag. An event is
+   * overdue if it has been tracked for longer than that lag normally lasts.
    */
   List<String> takeOverdue(Set<Integer> buckets) {
     long now = System.nanoTime();

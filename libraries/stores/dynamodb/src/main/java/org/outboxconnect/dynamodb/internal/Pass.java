@@ -28,14 +28,14 @@ import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledExcepti
  * Lists the unpublished events of each aggregate that appears in the {@link PendingIndex}. One run
  * through that index is called a <i>pass</i>.
  *
- * <p>The events of an aggregate are numbered in sequence. The index lags behind the table, by a different time for each event. It can thus show an event
- * before it shows the previous event of the same aggregate. To keep the order, this class reads
- * each aggregate's events from the table itself, with consistent reads. It starts at the newest
- * event that the index shows, and reads backwards to the last event that Kafka has acknowledged.
+ * <p>The events of an aggregate are numbered in sequence. The index lags behind the table, by a
+ * different time for each event. It can thus show an event before it shows the previous event of
+ * the same aggregate. To keep the order, this class reads each aggregate's events from the table
+ * itself, with consistent reads. It starts at the newest event that the index shows, and reads
+ * backwards to the last event that Kafka has acknowledged.
  *
- * <p>Suppose that Kafka has acknowledged event 3,
- * and that the index shows only event 5. This class then reads the events 5, 4 and 3 from the
- * table, and lists 4 and 5.
+ * <p>Suppose that Kafka has acknowledged event 3, and that the index shows only event 5. This class
+ * then reads the events 5, 4 and 3 from the table, and lists 4 and 5.
  */
 final class Pass implements Cursor {
 
@@ -89,7 +89,8 @@ final class Pass implements Cursor {
       if (page.isEmpty() || page.get(0).event().position() != next) {
         // The query did not return the event with the sequence number "next". That event may still
         // exist, because a query can see some of the items of a writer's transaction and miss the
-        // others. A transactional read sees either all items of the writer's transaction or none, so look for the event again with such a read.
+        // others. A transactional read sees either all items of the writer's transaction or none,
+        // so look for the event again with such a read.
         Optional<Item> missed = transactionalRead(aggregate, next);
         if (missed.isEmpty()) {
           next = page.isEmpty() ? floor : page.get(0).event().position();

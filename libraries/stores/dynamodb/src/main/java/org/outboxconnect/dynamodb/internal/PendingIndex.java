@@ -44,7 +44,9 @@ final class PendingIndex {
   private static final long COMPLETE_NANOS = TimeUnit.SECONDS.toNanos(9);
 
   /**
-   * The time within which a write to the table is expected to appear in the index. DynamoDB updates the index asynchronously. If a new event appears later than this, the next read of all buckets finds it.
+   * The time within which a write to the table is expected to appear in the index. DynamoDB updates
+   * the index asynchronously. If a new event appears later than this, the next read of all buckets
+   * finds it.
    */
   private static final long LAG_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -157,7 +159,8 @@ final class PendingIndex {
   }
 
   /**
-   * Finds the oldest matching event. It ignores events that are in the index because an operator has requested that they be published again.
+   * Finds the oldest matching event. It ignores events that are in the index because an operator
+   * has requested that they be published again.
    *
    * <p>Each bucket has two partitions in the index, which the code calls <i>lanes</i>: one for its
    * held events, and one for its other events. Each lane is sorted by age, so only the first match

@@ -21,9 +21,13 @@ import software.amazon.awssdk.services.dynamodb.model.StreamDescription;
 import software.amazon.awssdk.services.dynamodb.streams.DynamoDbStreamsClient;
 
 /**
- * Reads all open shards of the outbox table's DynamoDB stream, and signals the relay when there are new events. The relay then finds those events in the table's index of unpublished events. The stream only triggers the signals, so the order of its records does not matter.
+ * Reads all open shards of the outbox table's DynamoDB stream, and signals the relay when there are
+ * new events. The relay then finds those events in the table's index of unpublished events. The
+ * stream only triggers the signals, so the order of its records does not matter.
  *
- * <p>The shards here are DynamoDB's partitions of the stream, and are unrelated to the shards of a CDC relay. When a shard ends, for example because DynamoDB splits it, this class continues with the shard's successors, which are called its children.
+ * <p>The shards here are DynamoDB's partitions of the stream, and are unrelated to the shards of a
+ * CDC relay. When a shard ends, for example because DynamoDB splits it, this class continues with
+ * the shard's successors, which are called its children.
  */
 final class Shards {
 
@@ -32,7 +36,8 @@ final class Shards {
 
   /**
    * How many more times the relay is signalled after new events have arrived. The index of
-   * unpublished events lags behind the table, so the relay's first read of the index may not find the new events. The further signals make the relay read again once the index has caught up.
+   * unpublished events lags behind the table, so the relay's first read of the index may not find
+   * the new events. The further signals make the relay read again once the index has caught up.
    */
   private static final int REPEATED_SIGNALS = 2;
 
@@ -54,7 +59,9 @@ final class Shards {
   private int rounds;
 
   /**
-   * Creates a reader that passes the bucket of each new event to {@code onInsert}. When the reader finds a new shard, it calls {@code onInsert} for every bucket, because it may have missed some of that shard's records.
+   * Creates a reader that passes the bucket of each new event to {@code onInsert}. When the reader
+   * finds a new shard, it calls {@code onInsert} for every bucket, because it may have missed some
+   * of that shard's records.
    */
   Shards(DynamoDbStreamsClient client, String stream, IntConsumer onInsert, Insertions insertions) {
     this.insertions = insertions;

@@ -32,8 +32,9 @@ import software.amazon.awssdk.services.dynamodb.model.TimeToLiveDescription;
 import software.amazon.awssdk.services.dynamodb.waiters.DynamoDbWaiter;
 
 /**
- * Defines the DynamoDB tables of an outbox or an inbox. All of these tables use on-demand billing. The first table holds the events or the inbox entries, and uses DynamoDB's time to live (TTL) to delete expired items. An outbox has a second table for
- * the state that its relays share.
+ * Defines the DynamoDB tables of an outbox or an inbox. All of these tables use on-demand billing.
+ * The first table holds the events or the inbox entries, and uses DynamoDB's time to live (TTL) to
+ * delete expired items. An outbox has a second table for the state that its relays share.
  */
 class Tables implements Definition {
 

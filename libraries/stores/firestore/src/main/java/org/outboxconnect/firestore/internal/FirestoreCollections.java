@@ -105,7 +105,10 @@ public class FirestoreCollections implements Definition {
       return document.get(TEXT) instanceof String text
           && Map.of(TEXT, text).equals(document.getData());
     }
-    // The document is in the collection of events. Before the installation, the document counts as our event only if it has all of the following fields. After the installation, one of the fields is enough, because an installed outbox can contain invalid events that lack the other fields.
+    // The document is in the collection of events. Before the installation, the document counts as
+    // our event only if it has all of the following fields. After the installation, one of the
+    // fields is enough, because an installed outbox can contain invalid events that lack the other
+    // fields.
     Stream<String> fields =
         Stream.of(StoredForm.AGGREGATE_ID, StoredForm.SEQUENCE, StoredForm.PAYLOAD);
     return isInstalled ? fields.anyMatch(document::contains) : fields.allMatch(document::contains);

@@ -69,8 +69,11 @@ final class FirestoreEvents extends FirestoreState {
   }
 
   /**
-   * Divides the buckets into groups, and returns one query for each group. The lanes of a bucket are never split between queries, so that the bucket's events are returned in order.
- * @param lanes the lanes to read in each bucket: 0 for the normal lane, and {@link #HELD} for the lane of held events
+   * Divides the buckets into groups, and returns one query for each group. The lanes of a bucket
+   * are never split between queries, so that the bucket's events are returned in order.
+   *
+   * @param lanes the lanes to read in each bucket: 0 for the normal lane, and {@link #HELD} for the
+   *     lane of held events
    */
   private Stream<Query> inGroups(Set<Integer> buckets, List<Integer> lanes) {
     return Items.chunks(buckets.stream().sorted().toList(), MAX_BUCKETS / lanes.size()).stream()
@@ -108,12 +111,15 @@ final class FirestoreEvents extends FirestoreState {
 
   /**
    * Looks for malformed events that polls miss. A poll misses an event if the field {@code pending}
-   * does not hold the number of a lane, or if the event has no sequence number. This method uses the index on {@code pending} and the creation time, which {@link #watch} also uses. That index contains both kinds of malformed event.
+   * does not hold the number of a lane, or if the event has no sequence number. This method uses
+   * the index on {@code pending} and the creation time, which {@link #watch} also uses. That index
+   * contains both kinds of malformed event.
    *
-   * <p>The method skips the lanes of held events, 64 to 127, and reads the rest of the index with two queries. The first query reads the events whose {@code pending} is below that range, and the second reads those above it.
-   * A value that is not a number sorts before or after all numbers, so one of the queries finds it
-   * too. The first query includes the normal lanes, so the result can also contain well-formed
-   * events, which the caller filters out.
+   * <p>The method skips the lanes of held events, 64 to 127, and reads the rest of the index with
+   * two queries. The first query reads the events whose {@code pending} is below that range, and
+   * the second reads those above it. A value that is not a number sorts before or after all
+   * numbers, so one of the queries finds it too. The first query includes the normal lanes, so the
+   * result can also contain well-formed events, which the caller filters out.
    */
   @Override
   public List<Item> suspects(Set<Integer> buckets) {
@@ -137,7 +143,10 @@ final class FirestoreEvents extends FirestoreState {
   }
 
   /**
-   * Marks unpublished events as held, by moving each to its bucket's lane for held events. Each update succeeds only if the document is unchanged since this method read it. Without that condition, the update could set {@code pending} on an event that has just been published, and so make the event unpublished again.
+   * Marks unpublished events as held, by moving each to its bucket's lane for held events. Each
+   * update succeeds only if the document is unchanged since this method read it. Without that
+   * condition, the update could set {@code pending} on an event that has just been published, and
+   * so make the event unpublished again.
    */
   @Override
   public void hold(List<Item> items, long stateVersion) {

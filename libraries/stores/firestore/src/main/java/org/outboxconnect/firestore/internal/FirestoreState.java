@@ -100,7 +100,9 @@ abstract class FirestoreState extends FirestoreCollections implements EventColle
    * still has the given {@code version}. If the state has another version, this method commits
    * nothing and returns false.
    *
-   * <p>The method checks for a concurrent change with a precondition on the write, instead of using a transaction. A transaction would lock the document {@code marker}, and a relay that hung during the transaction would keep that lock.
+   * <p>The method checks for a concurrent change with a precondition on the write, instead of using
+   * a transaction. A transaction would lock the document {@code marker}, and a relay that hung
+   * during the transaction would keep that lock.
    */
   final boolean commitIfState(WriteBatch batch, long version, Map<String, Object> change) {
     DocumentSnapshot current = store.await(marker.get());

@@ -58,7 +58,9 @@ public final class MongoEvents extends MongoState {
 
   /**
    * The minimum number of events for which {@link #mark} uses transactions, which are faster for a
-   * backlog. Transactions also carry a risk: if the relay's process hangs while a transaction is open, MongoDB keeps the transaction's locks for a minute. A smaller batch is therefore marked as published without a transaction.
+   * backlog. Transactions also carry a risk: if the relay's process hangs while a transaction is
+   * open, MongoDB keeps the transaction's locks for a minute. A smaller batch is therefore marked
+   * as published without a transaction.
    */
   private static final int BACKLOG = 500;
 
@@ -120,7 +122,9 @@ public final class MongoEvents extends MongoState {
   }
 
   /**
-   * Limits a pass to 45 seconds, so that its snapshot stays available. The server keeps a snapshot for five minutes by default. The limit is well below that, because the server can be configured to keep snapshots for a shorter time.
+   * Limits a pass to 45 seconds, so that its snapshot stays available. The server keeps a snapshot
+   * for five minutes by default. The limit is well below that, because the server can be configured
+   * to keep snapshots for a shorter time.
    */
   @Override
   public Duration maxPass() {

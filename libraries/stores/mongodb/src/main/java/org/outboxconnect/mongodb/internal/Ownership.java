@@ -22,9 +22,12 @@ record Ownership(MongoDatabase database, String name, Bson ours) {
   private static final List<String> OTHER_FIELDS = List.of("_id", StoredForm.EXPIRES_AT);
 
   /**
-   * Checks that an outbox or inbox can be installed in the collection. The check fails if the name belongs to a view, or if a document does not match {@code ours}. It also fails if the collection is empty but has a validator or an index of the application.
- *
- * <p>The collection does not have to be empty, because a service may have written to the outbox or inbox before the installation.
+   * Checks that an outbox or inbox can be installed in the collection. The check fails if the name
+   * belongs to a view, or if a document does not match {@code ours}. It also fails if the
+   * collection is empty but has a validator or an index of the application.
+   *
+   * <p>The collection does not have to be empty, because a service may have written to the outbox
+   * or inbox before the installation.
    */
   void requireAvailable() {
     if (ifAllowed(this::isView)

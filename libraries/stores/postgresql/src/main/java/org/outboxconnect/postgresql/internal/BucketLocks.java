@@ -17,11 +17,16 @@ import org.outboxconnect.relay.store.StoreSession.Share;
  *   <li>The session holds an exclusive lock for each bucket that it owns.
  *   <li>Embedded relays that divide the buckets among themselves take a shared lock on a common
  *       key. They count the holders of that lock to learn how many relays there are.
- *   <li>Each relay takes a shared lock whose key contains the relay's <i>destination</i>. The destination is a digest of the topics and the Kafka cluster to which the relay sends. Taking this lock is called <i>declaring</i> the destination. If other relays see a destination that differs from their own, they know that two services share an outbox by mistake.
+ *   <li>Each relay takes a shared lock whose key contains the relay's <i>destination</i>. The
+ *       destination is a digest of the topics and the Kafka cluster to which the relay sends.
+ *       Taking this lock is called <i>declaring</i> the destination. If other relays see a
+ *       destination that differs from their own, they know that two services share an outbox by
+ *       mistake.
  * </ul>
  *
- * <p>The locks belong to one backend process of the server. A connection pooler in transaction mode can move the connection to another backend, which does not hold the locks. The relay therefore cannot work
- * through such a pooler, and fails if it detects one.
+ * <p>The locks belong to one backend process of the server. A connection pooler in transaction mode
+ * can move the connection to another backend, which does not hold the locks. The relay therefore
+ * cannot work through such a pooler, and fails if it detects one.
  */
 final class BucketLocks {
 

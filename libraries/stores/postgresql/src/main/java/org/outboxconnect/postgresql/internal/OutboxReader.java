@@ -27,9 +27,15 @@ final class OutboxReader {
    * The query that reads a batch of rows. It converts each payload to text once and adds up the
    * sizes of the rows, so that the batch ends when it reaches its size limit.
    *
-   * <p>The query also returns the current end of the WAL, for {@link #walEnd()}. PostgreSQL reads that LSN after it has taken the query's snapshot, so the LSN lies after the commits of all returned rows. If the WAL has been flushed up to that LSN, the relay therefore knows that the rows are durable.
- *
- * <p>The condition {@code EXISTS (SELECT FROM wal)} makes PostgreSQL read the LSN before it scans the table. The scan can itself write WAL, by pruning a page. An LSN that was read after the scan would include that WAL. While that WAL was not flushed, the relay could not tell that the rows are already durable.
+   * <p>The query also returns the current end of the WAL, for {@link #walEnd()}. PostgreSQL reads
+   * that LSN after it has taken the query's snapshot, so the LSN lies after the commits of all
+   * returned rows. If the WAL has been flushed up to that LSN, the relay therefore knows that the
+   * rows are durable.
+   *
+   * <p>The condition {@code EXISTS (SELECT FROM wal)} makes PostgreSQL read the LSN before it scans
+   * the table. The scan can itself write WAL, by pruning a page. An LSN that was read after the
+   * scan would include that WAL. While that WAL was not flushed, the relay could not tell that the
+   * rows are already durable.
    */
   private static final String ROWS =
       """
@@ -79,7 +85,10 @@ final class OutboxReader {
       "position = ANY (?) AND (id IN (SELECT unnest(?::uuid[]))) IS TRUE";
 
   /**
-   * The row limit of the first query. A batch has both a row limit and a size limit in bytes. PostgreSQL converts the payloads of all rows within the row limit to text, even those that the size limit then excludes. To avoid that wasted work, the row limit starts low. It doubles after each batch that the size limit has not cut short.
+   * The row limit of the first query. A batch has both a row limit and a size limit in bytes.
+   * PostgreSQL converts the payloads of all rows within the row limit to text, even those that the
+   * size limit then excludes. To avoid that wasted work, the row limit starts low. It doubles after
+   * each batch that the size limit has not cut short.
    */
   private static final int FEW = 100;
 

@@ -83,7 +83,9 @@ final class ParkedTable {
         connection,
         save,
         parked.event().id(),
-        // Store a null aggregate type or ID as the text "null". Such a value is possible only in an outbox table without our constraints. The event's row in the outbox table still shows the real null.
+        // Store a null aggregate type or ID as the text "null". Such a value is possible only in an
+        // outbox table without our constraints. The event's row in the outbox table still shows the
+        // real null.
         String.valueOf(parked.event().aggregateType()),
         String.valueOf(parked.event().aggregateId()),
         reason,
@@ -104,7 +106,11 @@ final class ParkedTable {
    * passes the aggregates whose later events the relay is holding back. An aggregate counts as
    * resolved if it has no entry left in the table of parked events.
    *
-   * <p>A result of true makes the caller discard its batch and read again. That is needed only once for a resolved aggregate, but several calls in a row can find the same resolved aggregate. The reason is that the relay keeps holding back an aggregate while its parked event is in flight, even if the event's entry is gone. This method therefore returns false if it finds the same resolved aggregates as the previous call.
+   * <p>A result of true makes the caller discard its batch and read again. That is needed only once
+   * for a resolved aggregate, but several calls in a row can find the same resolved aggregate. The
+   * reason is that the relay keeps holding back an aggregate while its parked event is in flight,
+   * even if the event's entry is gone. This method therefore returns false if it finds the same
+   * resolved aggregates as the previous call.
    */
   boolean hasNewlyResolved(Set<String> aggregates) throws SQLException {
     String before = lastResolved;

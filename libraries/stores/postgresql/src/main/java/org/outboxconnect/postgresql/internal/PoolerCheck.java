@@ -42,11 +42,17 @@ final class PoolerCheck {
   }
 
   /**
-   * Whether the connection goes through a pooler. When a client connects, it is told the process ID of its backend. If that ID equals {@code pg_backend_pid()}, there is no pooler.
- *
- * <p>A different ID does not prove that there is a pooler. A pooler sends an ID of its own, but so do some proxies that give each connection its own server session. If the IDs differ, this method therefore makes two further checks.
- *
- * <p>The first check applies only to a Connect task. The task passes a value for {@code idle_session_timeout} as a startup option when it connects. If the session has another value, a pooler has dropped the startup options. The second check opens another connection, and tests whether each of the two connections keeps a backend of its own.
+   * Whether the connection goes through a pooler. When a client connects, it is told the process ID
+   * of its backend. If that ID equals {@code pg_backend_pid()}, there is no pooler.
+   *
+   * <p>A different ID does not prove that there is a pooler. A pooler sends an ID of its own, but
+   * so do some proxies that give each connection its own server session. If the IDs differ, this
+   * method therefore makes two further checks.
+   *
+   * <p>The first check applies only to a Connect task. The task passes a value for {@code
+   * idle_session_timeout} as a startup option when it connects. If the session has another value, a
+   * pooler has dropped the startup options. The second check opens another connection, and tests
+   * whether each of the two connections keeps a backend of its own.
    */
   static boolean isPooled(Connection connection, Endpoint endpoint, StoreSettings settings)
       throws SQLException {

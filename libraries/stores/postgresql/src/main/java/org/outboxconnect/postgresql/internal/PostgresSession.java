@@ -30,7 +30,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Before the relay sends the events that it has read, it <i>confirms</i> two things. The session
  * must still own its buckets, and the events must be durable. An event can be visible but not yet
- * durable, for example if its writer committed asynchronously. Often the read itself has proved both things, and {@link #isConfirmed} returns true. Otherwise the relay calls {@link #mark} with the argument {@code confirm} set to true. That call makes a synchronous commit in this session, which proves both things.
+ * durable, for example if its writer committed asynchronously. Often the read itself has proved
+ * both things, and {@link #isConfirmed} returns true. Otherwise the relay calls {@link #mark} with
+ * the argument {@code confirm} set to true. That call makes a synchronous commit in this session,
+ * which proves both things.
  */
 public final class PostgresSession implements StoreSession {
 
@@ -39,7 +42,8 @@ public final class PostgresSession implements StoreSession {
    * <i>position</i>, which is the row's number from the table's sequence. The ID is needed because
    * another event may have the same position after a TRUNCATE. {@code IS TRUE} keeps the planner
    * from turning the subquery for the IDs into a join, whose plan could start by reading all
-   * unpublished rows. The statement also turns on the setting {@code outbox.marking}, so that the updated rows are not validated again.
+   * unpublished rows. The statement also turns on the setting {@code outbox.marking}, so that the
+   * updated rows are not validated again.
    */
   private static final String MARK =
       """
@@ -71,7 +75,11 @@ public final class PostgresSession implements StoreSession {
       """;
 
   /**
-   * The number of periodic checks of the table ({@link #verify}) between two rewinds, while events are held back. To <i>rewind</i> means to make the next read start at the table's first position. Normally, the session rewinds after every check. But if events are held back, for example behind a parked event, the read after a rewind has to scan all of those events again. The session then rewinds less often.
+   * The number of periodic checks of the table ({@link #verify}) between two rewinds, while events
+   * are held back. To <i>rewind</i> means to make the next read start at the table's first
+   * position. Normally, the session rewinds after every check. But if events are held back, for
+   * example behind a parked event, the read after a rewind has to scan all of those events again.
+   * The session then rewinds less often.
    */
   private static final int CHECKS_PER_REWIND = 60;
 
@@ -173,7 +181,11 @@ public final class PostgresSession implements StoreSession {
             connection.unwrap(PGConnection.class).getNotifications();
           }
           Optional<Batch> batch = scan.read(query);
-          // Suppose that event A was parked, and that an operator has just made it ready to be sent, for example by correcting its aggregate. This read may have begun after A's position. The batch could then lack A, but contain events that must follow A. So if an operator has resolved a parked event, discard the batch, and read again from the first position.
+          // Suppose that event A was parked, and that an operator has just made it ready to be
+          // sent, for example by correcting its aggregate. This read may have begun after A's
+          // position. The batch could then lack A, but contain events that must follow A. So if an
+          // operator has resolved a parked event, discard the batch, and read again from the first
+          // position.
           if (batch.isPresent()
               && !batch.get().rows().isEmpty()
               && parked.hasNewlyResolved(query.waiting().keySet())) {
@@ -200,7 +212,11 @@ public final class PostgresSession implements StoreSession {
   }
 
   /**
-   * Whether the last read has proved that its rows are durable and that this session still owns its buckets. This method has to test only the durability, because every successful read proves the ownership. After it has fetched the rows, a read runs one more statement on the same connection. The success of that statement shows that the database session and its advisory locks still existed after the rows were fetched.
+   * Whether the last read has proved that its rows are durable and that this session still owns its
+   * buckets. This method has to test only the durability, because every successful read proves the
+   * ownership. After it has fetched the rows, a read runs one more statement on the same
+   * connection. The success of that statement shows that the database session and its advisory
+   * locks still existed after the rows were fetched.
    */
   @Override
   public boolean isConfirmed() {

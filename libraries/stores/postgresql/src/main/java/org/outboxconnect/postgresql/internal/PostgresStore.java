@@ -14,12 +14,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives the polling relay access to an outbox table in PostgreSQL. The relay does its work in a {@link PostgresSession}. That session holds advisory locks on the buckets that the relay owns, and marks events as published by setting {@code published_at}.
+ * Gives the polling relay access to an outbox table in PostgreSQL. The relay does its work in a
+ * {@link PostgresSession}. That session holds advisory locks on the buckets that the relay owns,
+ * and marks events as published by setting {@code published_at}.
  */
 public final class PostgresStore implements OutboxStore {
 
   /**
-   * How often a session checks that the table is still usable. Between checks, each read continues where the previous read ended. After a check, the session starts at the beginning of the table again, in order to find any unpublished rows that lie before that point. While events are held, it does so only after some of the checks.
+   * How often a session checks that the table is still usable. Between checks, each read continues
+   * where the previous read ended. After a check, the session starts at the beginning of the table
+   * again, in order to find any unpublished rows that lie before that point. While events are held,
+   * it does so only after some of the checks.
    */
   public static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
 
@@ -104,7 +109,10 @@ public final class PostgresStore implements OutboxStore {
   }
 
   /**
-   * Checks whether a connector may omit the setting {@code explicit.topics}. That setting lists the topics that an event may name as its destination. Returns a problem if the outbox currently accepts events for any explicit topic. Once the connector had started without the setting, every transaction that writes such an event would fail.
+   * Checks whether a connector may omit the setting {@code explicit.topics}. That setting lists the
+   * topics that an event may name as its destination. Returns a problem if the outbox currently
+   * accepts events for any explicit topic. Once the connector had started without the setting,
+   * every transaction that writes such an event would fail.
    */
   public List<Problem> omittedTopics() {
     try (Connection connection = endpoint.open()) {

@@ -22,7 +22,8 @@ final class RelayRegistration {
   private static final Logger LOG = LoggerFactory.getLogger(RelayRegistration.class);
 
   /**
-   * Finds the schemas in which Outbox Connect has installed the function with a given name. The query checks the function's owner, because any role could create a function of the same name.
+   * Finds the schemas in which Outbox Connect has installed the function with a given name. The
+   * query checks the function's owner, because any role could create a function of the same name.
    */
   private static final String HOMES =
       """
@@ -34,7 +35,10 @@ final class RelayRegistration {
           .formatted(Installations.CONTAIN_FUNCTION);
 
   /**
-   * Returns the name of the outbox's slot if a CDC relay serves the outbox. That is the case if the registry names a CDC relay. The query also assumes a CDC relay if three conditions hold: no relay has registered, the slot that the registry lists for the outbox exists, and a publication includes the outbox table.
+   * Returns the name of the outbox's slot if a CDC relay serves the outbox. That is the case if the
+   * registry names a CDC relay. The query also assumes a CDC relay if three conditions hold: no
+   * relay has registered, the slot that the registry lists for the outbox exists, and a publication
+   * includes the outbox table.
    */
   private static final String SERVED_BY_CDC =
       """
@@ -81,8 +85,9 @@ final class RelayRegistration {
   }
 
   /**
-   * Returns the explicit topics that the write functions accept. An explicit topic is one that an event names as its destination, instead of using the topic of its aggregate type. The list is empty if the schema lacks the function {@code
-   * outbox_explicit_topics}.
+   * Returns the explicit topics that the write functions accept. An explicit topic is one that an
+   * event names as its destination, instead of using the topic of its aggregate type. The list is
+   * empty if the schema lacks the function {@code outbox_explicit_topics}.
    */
   static List<String> explicitTopics(Connection connection, OutboxTable table) throws SQLException {
     List<String> topics = new ArrayList<>();

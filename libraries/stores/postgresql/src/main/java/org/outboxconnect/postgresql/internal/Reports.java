@@ -20,7 +20,11 @@ public final class Reports extends PendingErrors {
   private static final int NETWORK_TIMEOUT_MILLIS = 10_000;
 
   /**
-   * The settings of the connection that writes the counts. Its lock timeout is shorter than PostgreSQL's {@code deadlock_timeout}, in order to protect the relay's transactions. Suppose that this connection and a transaction of the relay block each other. This connection then times out before PostgreSQL detects the deadlock, so PostgreSQL does not abort the relay's transaction.
+   * The settings of the connection that writes the counts. Its lock timeout is shorter than
+   * PostgreSQL's {@code deadlock_timeout}, in order to protect the relay's transactions. Suppose
+   * that this connection and a transaction of the relay block each other. This connection then
+   * times out before PostgreSQL detects the deadlock, so PostgreSQL does not abort the relay's
+   * transaction.
    */
   private static final SessionSettings SESSION =
       SessionSettings.BOOKKEEPING

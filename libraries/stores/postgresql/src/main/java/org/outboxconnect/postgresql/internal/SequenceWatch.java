@@ -9,9 +9,14 @@ import org.outboxconnect.contract.internal.Queries;
 
 /**
  * Detects that the sequence of the outbox's {@code position} column was reset, so that positions
- * are being reused. There are two kinds of reset. A restart, as with {@code ALTER SEQUENCE ... RESTART}, gives the sequence a new data file. This class notices the new file even after the sequence has passed its previous value. A call of {@code setval} keeps the data file. This class notices that kind of reset only while the sequence's value is lower than at the previous check.
+ * are being reused. There are two kinds of reset. A restart, as with {@code ALTER SEQUENCE ...
+ * RESTART}, gives the sequence a new data file. This class notices the new file even after the
+ * sequence has passed its previous value. A call of {@code setval} keeps the data file. This class
+ * notices that kind of reset only while the sequence's value is lower than at the previous check.
  *
- * <p>This class also checks whether the WAL has been flushed, which tells the relay whether the rows that it has just read are durable. The query for the sequence runs after every read of the outbox anyway, so that query makes both checks.
+ * <p>This class also checks whether the WAL has been flushed, which tells the relay whether the
+ * rows that it has just read are durable. The query for the sequence runs after every read of the
+ * outbox anyway, so that query makes both checks.
  */
 final class SequenceWatch {
 

@@ -11,7 +11,8 @@ import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 public final class SessionOptions {
 
   /**
-   * The value of {@code lock_timeout}, which disables that timeout. When the relay reads events or marks them as published, it waits for a lock for as long as the lock is held.
+   * The value of {@code lock_timeout}, which disables that timeout. When the relay reads events or
+   * marks them as published, it waits for a lock for as long as the lock is held.
    */
   static final String LOCK_TIMEOUT = "0";
 
@@ -26,10 +27,11 @@ public final class SessionOptions {
   /**
    * The settings of each of the relay's database sessions. With the TCP keepalives, the server
    * notices within 25 seconds that the relay's host has vanished, and then frees that relay's
-   * locks. With {@code force_generic_plan}, each query is planned only once. This matters because planning takes five times as long as reading a
-   * few events. The {@code enable_*} settings make the plans use the index on the outbox's column
-   * {@code position}. Without them, the planner could avoid the index if the table has just filled
-   * up, and its statistics still describe it as empty.
+   * locks. With {@code force_generic_plan}, each query is planned only once. This matters because
+   * planning takes five times as long as reading a few events. The {@code enable_*} settings make
+   * the plans use the index on the outbox's column {@code position}. Without them, the planner
+   * could avoid the index if the table has just filled up, and its statistics still describe it as
+   * empty.
    */
   private static final SessionSettings FIXED =
       SessionSettings.BASE

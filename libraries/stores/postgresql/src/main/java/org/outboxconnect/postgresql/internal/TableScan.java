@@ -78,7 +78,10 @@ final class TableScan {
 
   /** Reads the next batch. Returns empty if the sequence was reset. */
   Optional<Batch> read(Query query) throws SQLException {
-    // Queries start at the position "settled", which cannot pass the horizon. Advance the horizon when that could let later queries start higher. That is the case if rows above "settled" have been read. It is also the case if some events have to wait, because the queries would keep scanning those events without returning them.
+    // Queries start at the position "settled", which cannot pass the horizon. Advance the horizon
+    // when that could let later queries start higher. That is the case if rows above "settled" have
+    // been read. It is also the case if some events have to wait, because the queries would keep
+    // scanning those events without returning them.
     if ((settled < lastRead || settled == Long.MIN_VALUE || excludesEvents(query))
         && System.nanoTime() - nextHorizonNanos >= 0) {
       horizon.advance();
@@ -146,9 +149,10 @@ final class TableScan {
    * Makes the next query start at the first position, and also resets {@link #reached}. Call this
    * method when rows that earlier queries excluded no longer have to wait.
    *
-   * <p>One of those rows may be an earlier event of the same aggregate as a parked event. A retry of the parked event must not be sent before that row. The relay retries a parked event only if {@link #hasReached} is true for its position.
-   * Resetting {@code reached} therefore delays the retry until the queries have read the earlier
-   * rows.
+   * <p>One of those rows may be an earlier event of the same aggregate as a parked event. A retry
+   * of the parked event must not be sent before that row. The relay retries a parked event only if
+   * {@link #hasReached} is true for its position. Resetting {@code reached} therefore delays the
+   * retry until the queries have read the earlier rows.
    */
   void rescan() {
     rewind();

@@ -26,7 +26,9 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
 final class EventReader {
 
   /**
-   * An event's size and its row, as {@link #load} returns them. The row is null if the event is larger than the limit that was passed to {@code load}. For the first of the two queries in {@link #content}, that limit is at most the batch's size limit divided by the number of events.
+   * An event's size and its row, as {@link #load} returns them. The row is null if the event is
+   * larger than the limit that was passed to {@code load}. For the first of the two queries in
+   * {@link #content}, that limit is at most the batch's size limit divided by the number of events.
    */
   private record Measured(long bytes, @Nullable EventRow row) {}
 
@@ -56,7 +58,10 @@ final class EventReader {
   }
 
   /**
-   * Uses a {@link LaneScan} if the outbox has lanes, and a {@link TableScan} if it does not. An outbox has lanes if its table has the indexed column {@code lane}. That column groups the unpublished events by bucket, and by whether they are held. A schema upgrade can add the column while the relay runs.
+   * Uses a {@link LaneScan} if the outbox has lanes, and a {@link TableScan} if it does not. An
+   * outbox has lanes if its table has the indexed column {@code lane}. That column groups the
+   * unpublished events by bucket, and by whether they are held. A schema upgrade can add the column
+   * while the relay runs.
    */
   void useLanes(boolean exist) {
     if (exist != hasLanes()) {

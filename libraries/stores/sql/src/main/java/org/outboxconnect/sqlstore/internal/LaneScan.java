@@ -40,7 +40,9 @@ final class LaneScan implements Scan {
   private static final int MAX_STEP = 8;
 
   /**
-   * Sorts the rows in the order of the index on lane and position. With this order, a row limit can cut off only the later events of a lane. If the result contains an event, it also contains the earlier events of the same lane.
+   * Sorts the rows in the order of the index on lane and position. With this order, a row limit can
+   * cut off only the later events of a lane. If the result contains an event, it also contains the
+   * earlier events of the same lane.
    */
   private static final String BY_LANE = " ORDER BY lane, position";
 
@@ -143,8 +145,12 @@ final class LaneScan implements Scan {
 
   /**
    * Reads the unpublished events in a window of positions, without their payloads and headers.
- *
- * <p>A relay that owns only some buckets reads the window separately in each lane of those buckets. A relay that owns all buckets would have to read 128 lanes, so it reads the window as a single range of positions instead. It normally reads that range through the index of unpublished rows. If most positions belong to unpublished events, it reads the range directly from the table.
+   *
+   * <p>A relay that owns only some buckets reads the window separately in each lane of those
+   * buckets. A relay that owns all buckets would have to read 128 lanes, so it reads the window as
+   * a single range of positions instead. It normally reads that range through the index of
+   * unpublished rows. If most positions belong to unpublished events, it reads the range directly
+   * from the table.
    */
   private List<Key> window(Sql sql, Query query, long from, long to, int limit)
       throws SQLException {

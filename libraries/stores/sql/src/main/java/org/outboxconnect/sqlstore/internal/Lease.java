@@ -26,7 +26,8 @@ import org.outboxconnect.sql.internal.Table;
  * it has expired by the database's clock, and only then take the buckets. A session whose row has
  * expired can therefore still renew its lease until the row is deleted.
  *
- * <p>Each statement commits at once, so a relay holds no locks between statements. A relay whose process hangs or is suspended therefore does not block the other relays.
+ * <p>Each statement commits at once, so a relay holds no locks between statements. A relay whose
+ * process hangs or is suspended therefore does not block the other relays.
  */
 final class Lease {
 
@@ -71,7 +72,8 @@ final class Lease {
   }
 
   /**
-   * Extends the lease. Returns false if the session's row has been deleted. Another relay can delete the row once the lease has expired. Thread-safe.
+   * Extends the lease. Returns false if the session's row has been deleted. Another relay can
+   * delete the row once the lease has expired. Thread-safe.
    */
   boolean renew(Sql sql) throws SQLException {
     return sql.update(

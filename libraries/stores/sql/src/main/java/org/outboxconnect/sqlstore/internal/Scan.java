@@ -15,7 +15,9 @@ import org.outboxconnect.sql.internal.Sql;
  *
  * <p>A scan can still keep the order within an aggregate, provided that writers lock the aggregate
  * before they write an event. Suppose that event A is written before event B of the same aggregate.
- * Because of the lock, A commits before B is inserted. So if an SQL statement sees B, that statement and every later statement can also see A. A scan that has found B can therefore always find A too, and return A first.
+ * Because of the lock, A commits before B is inserted. So if an SQL statement sees B, that
+ * statement and every later statement can also see A. A scan that has found B can therefore always
+ * find A too, and return A first.
  */
 interface Scan {
 
@@ -38,8 +40,10 @@ interface Scan {
    * @param heldBack the events that were not chosen because they have to wait, for example behind a
    *     parked event. The relay marks the rows of these events as <i>held</i>, so that later scans
    *     can skip them. The list omits events whose rows already have that mark.
-   * @param cursor the cursor to pass to the next call of {@link Scan#next}. The scans so far have seen every held event at or below this position, so the next scan may skip those events.
-   * @param isLast true if the scan has reached the end of the outbox, and has found no events to send beyond those in {@code events}
+   * @param cursor the cursor to pass to the next call of {@link Scan#next}. The scans so far have
+   *     seen every held event at or below this position, so the next scan may skip those events.
+   * @param isLast true if the scan has reached the end of the outbox, and has found no events to
+   *     send beyond those in {@code events}
    */
   record Found(List<Event> events, List<Event> heldBack, long cursor, boolean isLast) {}
 }

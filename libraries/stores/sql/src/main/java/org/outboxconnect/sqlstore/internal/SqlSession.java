@@ -53,7 +53,8 @@ final class SqlSession implements StoreSession {
     reader.useLanes(hasLanes);
     endAbandoned();
     // If begin() fails because the database's reply is lost, its insert may still have created the
-    // lease. That lease must be ended. Each new session ends the leases in store.abandoned, so keep this lease in that set until begin() has succeeded.
+    // lease. That lease must be ended. Each new session ends the leases in store.abandoned, so keep
+    // this lease in that set until begin() has succeeded.
     store.abandoned.add(lease.id);
     store.call(sql -> lease.begin(sql, store.instance));
     store.abandoned.remove(lease.id);
@@ -195,7 +196,8 @@ final class SqlSession implements StoreSession {
   }
 
   /**
-   * Returns an object that marks events as published. The database needs more time for marking than for all the relay's other work, so the object updates the two halves of a batch in parallel.
+   * Returns an object that marks events as published. The database needs more time for marking than
+   * for all the relay's other work, so the object updates the two halves of a batch in parallel.
    */
   @Override
   public Optional<Marks> openMarks() {

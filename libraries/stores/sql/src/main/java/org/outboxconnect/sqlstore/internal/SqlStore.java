@@ -28,7 +28,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Gives the polling relay access to an outbox table in an SQL database. The relay works through a
  * session ({@link SqlSession}), which marks events as published by setting {@code published_at}.
- * Each session has a {@link Lease}. A lease is a claim to some buckets. It is stored in the database, and expires unless the session renews it.
+ * Each session has a {@link Lease}. A lease is a claim to some buckets. It is stored in the
+ * database, and expires unless the session renews it.
  */
 final class SqlStore implements OutboxStore {
 
@@ -66,7 +67,10 @@ final class SqlStore implements OutboxStore {
   public StoreSession open() throws StoreException {
     boolean hasLanes = check();
     Optional<Finding> rejected = call(new Rehearsal(table)::run);
-    // Open no session if the database has rejected a trial run of the relay's statements. Report the failure as transient, because any other kind of failure would keep an application with an embedded relay from starting. That application should start, because it can still write events.
+    // Open no session if the database has rejected a trial run of the relay's statements. Report
+    // the failure as transient, because any other kind of failure would keep an application with an
+    // embedded relay from starting. That application should start, because it can still write
+    // events.
     if (rejected.isPresent()) {
       // Close the idle connections, so that the next attempt reconnects. An operator may fix the
       // problem by changing a global server setting, and such a change applies only to new
@@ -98,7 +102,9 @@ final class SqlStore implements OutboxStore {
 
   /**
    * Checks the installation on a writable server. After a switchover, a pool can have many
-   * connections to the former primary. This method therefore makes several attempts. An attempt that finds a read-only server discards its connection, so that a later attempt can get a connection to the new primary.
+   * connections to the former primary. This method therefore makes several attempts. An attempt
+   * that finds a read-only server discards its connection, so that a later attempt can get a
+   * connection to the new primary.
    */
   private List<Finding> checkOnPrimary(Installation installation) throws StoreException {
     for (int attempt = 1; ; attempt++) {

@@ -28,7 +28,10 @@ record TableScan(EventColumns columns) implements Scan {
    * after the query for page 1, but before the query for page 2. The pass then sees B without A, so
    * B would be published first.
    *
-   * <p>To prevent that, this method makes a second pass if the first pass has needed several pages. The method compares the two results, and returns only the events before the first difference. In the example, the second pass begins after the commit, so it sees A. The results then differ at A, so B is not returned ahead of A.
+   * <p>To prevent that, this method makes a second pass if the first pass has needed several pages.
+   * The method compares the two results, and returns only the events before the first difference.
+   * In the example, the second pass begins after the commit, so it sees A. The results then differ
+   * at A, so B is not returned ahead of A.
    */
   @Override
   public Found next(Sql sql, Query query, int wanted, long cursor) throws SQLException {

@@ -37,7 +37,8 @@ final class HandOver implements QueueProvider<DataChangeEvent> {
 
   /**
    * @param maxSize the size at which a batch is full. The size is the number of characters in
-   *     strings plus the number of bytes in binary values. A batch exceeds this limit by at most one record.
+   *     strings plus the number of bytes in binary values. A batch exceeds this limit by at most
+   *     one record.
    */
   HandOver(int maxRecords, long maxSize) {
     this.maxRecords = maxRecords;
@@ -59,7 +60,8 @@ final class HandOver implements QueueProvider<DataChangeEvent> {
   }
 
   /**
-   * Estimates the size of a value. This method counts the characters of a string, whereas Debezium's estimate first encodes the string as bytes.
+   * Estimates the size of a value. This method counts the characters of a string, whereas
+   * Debezium's estimate first encodes the string as bytes.
    */
   private static long sizeOf(@Nullable Object value) {
     if (value instanceof String text) {
@@ -130,7 +132,9 @@ final class HandOver implements QueueProvider<DataChangeEvent> {
   }
 
   /**
-   * Removes and returns the first record. The task normally uses {@link #take} instead. Only Debezium's own polling code calls this method, and only when the streaming thread has failed but Debezium has not yet reported the failure.
+   * Removes and returns the first record. The task normally uses {@link #take} instead. Only
+   * Debezium's own polling code calls this method, and only when the streaming thread has failed
+   * but Debezium has not yet reported the failure.
    */
   @Override
   public synchronized @Nullable DataChangeEvent poll() {

@@ -32,7 +32,8 @@ public final class WakingTask extends PostgresConnectorTask {
    * @param maxRecords the maximum number of records in a batch
    * @param maxSize the size at which a batch is full. Strings are measured in characters, and
    *     binary values in bytes
-   * @param idleMillis the longest time that a poll waits when there are no events. A request to stop the task can therefore be delayed by up to this time.
+   * @param idleMillis the longest time that a poll waits when there are no events. A request to
+   *     stop the task can therefore be delayed by up to this time.
    */
   public WakingTask(int maxRecords, long maxSize, int idleMillis) {
     this.handOver = new HandOver(maxRecords, maxSize);
@@ -41,7 +42,8 @@ public final class WakingTask extends PostgresConnectorTask {
 
   /**
    * Registers the {@link HandOver} as the queue between Debezium's streaming thread and the task.
-   * The queue is registered in code, so that only this task uses it. A registration in {@code META-INF/services} would be loaded by every Debezium connector in the plugin folder.
+   * The queue is registered in code, so that only this task uses it. A registration in {@code
+   * META-INF/services} would be loaded by every Debezium connector in the plugin folder.
    */
   @Override
   protected void registerServiceProviders(ServiceRegistry registry) {
@@ -84,8 +86,9 @@ public final class WakingTask extends PostgresConnectorTask {
   }
 
   /**
-   * Asks Debezium to confirm to the slot the offset that Connect has stored. Debezium sends the confirmation only at the start of the next poll. This method therefore also ends the current poll, which
-   * could otherwise keep waiting for events and delay the confirmation.
+   * Asks Debezium to confirm to the slot the offset that Connect has stored. Debezium sends the
+   * confirmation only at the start of the next poll. This method therefore also ends the current
+   * poll, which could otherwise keep waiting for events and delay the confirmation.
    */
   @Override
   public void commit() throws InterruptedException {

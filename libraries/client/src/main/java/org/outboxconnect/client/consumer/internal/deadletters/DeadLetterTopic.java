@@ -35,7 +35,8 @@ import org.outboxconnect.client.internal.RecordIds;
 public final class DeadLetterTopic implements AutoCloseable {
 
   /**
-   * The prefix of the headers that this class adds to a dead letter. If the original record already has headers with this prefix, the dead letter omits them.
+   * The prefix of the headers that this class adds to a dead letter. If the original record already
+   * has headers with this prefix, the dead letter omits them.
    */
   static final String PREFIX = "inbox.dead.";
 

@@ -6,11 +6,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records which topic a committed offset belongs to, and how far the consumer's database had
- * progressed when the offset was committed. The consumer commits the bookmark to Kafka as the offset's metadata. The next consumer that is assigned the partition uses the bookmark to detect a recreated topic or a restored database. An offset that an operator has reset has no bookmark, because Kafka's tools clear the metadata.
+ * progressed when the offset was committed. The consumer commits the bookmark to Kafka as the
+ * offset's metadata. The next consumer that is assigned the partition uses the bookmark to detect a
+ * recreated topic or a restored database. An offset that an operator has reset has no bookmark,
+ * because Kafka's tools clear the metadata.
  *
  * @param topic the topic that the offset belongs to; null until the brokers have reported the
  *     topic's ID
- * @param checkpoint an offset that the column {@code inbox_progress.finished_to} has durably reached, or 0 if no such offset is known. In that column, the consumer records how far it has processed the partition. If the column's value is later found to be lower than the checkpoint, the database has lost transactions.
+ * @param checkpoint an offset that the column {@code inbox_progress.finished_to} has durably
+ *     reached, or 0 if no such offset is known. In that column, the consumer records how far it has
+ *     processed the partition. If the column's value is later found to be lower than the
+ *     checkpoint, the database has lost transactions.
  */
 record Bookmark(@Nullable TopicIdentity topic, long checkpoint) {
 

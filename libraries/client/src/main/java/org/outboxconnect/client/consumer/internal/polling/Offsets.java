@@ -22,9 +22,13 @@ import org.outboxconnect.client.consumer.internal.processing.Batch;
  * Tracks and commits the offsets of the assigned partitions. For each partition, it also keeps a
  * {@link Bookmark}, which is committed as the offset's metadata. Not thread-safe.
  *
- * <p>A bookmark contains the topic's ID, so that the consumer can detect a recreated topic. If the topic later has another ID in the same cluster, it has been recreated.
+ * <p>A bookmark contains the topic's ID, so that the consumer can detect a recreated topic. If the
+ * topic later has another ID in the same cluster, it has been recreated.
  *
- * <p>A bookmark also contains a <i>checkpoint</i>. The consumer records its progress in each partition in the database, as an offset. The checkpoint is an offset that this recorded progress has durably reached. If the recorded progress is later found to be below the checkpoint, the database has lost transactions, for example in a restore.
+ * <p>A bookmark also contains a <i>checkpoint</i>. The consumer records its progress in each
+ * partition in the database, as an offset. The checkpoint is an offset that this recorded progress
+ * has durably reached. If the recorded progress is later found to be below the checkpoint, the
+ * database has lost transactions, for example in a restore.
  */
 final class Offsets {
 
@@ -66,7 +70,8 @@ final class Offsets {
   }
 
   /**
-   * Returns the partitions whose topic has been deleted and recreated. The consumer's position in such a partition still refers to the old topic, so the caller must seek to the beginning.
+   * Returns the partitions whose topic has been deleted and recreated. The consumer's position in
+   * such a partition still refers to the old topic, so the caller must seek to the beginning.
    */
   Set<TopicPartition> recreated() {
     Map<String, TopicIdentity> current = identities.poll();

@@ -124,7 +124,9 @@ final class PollLoop implements ConsumerRebalanceListener {
   /**
    * Starts a batch with the polled records. If there are no records, this method may start an empty
    * batch, in which the worker checks the database, for example for committed transactions that a
-   * restore has undone. An empty batch is started after partitions have been assigned, and at regular intervals. One is also started when the worker has progress or a failure to report, because the worker can report only through a batch.
+   * restore has undone. An empty batch is started after partitions have been assigned, and at
+   * regular intervals. One is also started when the worker has progress or a failure to report,
+   * because the worker can report only through a batch.
    */
   private void begin(ConsumerRecords<byte[], byte[]> records) {
     if (!verifyPositions(records)) {
@@ -145,7 +147,12 @@ final class PollLoop implements ConsumerRebalanceListener {
   /**
    * Reports the end offsets of the polled partitions to the worker.
    *
-   * <p>The worker needs these offsets during an outage of a service that the handler calls. During such an outage, a failed record can wait for the service without using up its attempts. The setting {@code maxWait} limits that wait. Suppose that record A has waited for the whole {@code maxWait}, while record B was behind A in the partition. B has then been delayed too, so B must not wait again if it fails later. The partition's end offset during the outage tells the worker which records were delayed like B.
+   * <p>The worker needs these offsets during an outage of a service that the handler calls. During
+   * such an outage, a failed record can wait for the service without using up its attempts. The
+   * setting {@code maxWait} limits that wait. Suppose that record A has waited for the whole {@code
+   * maxWait}, while record B was behind A in the partition. B has then been delayed too, so B must
+   * not wait again if it fails later. The partition's end offset during the outage tells the worker
+   * which records were delayed like B.
    *
    * <p>With the setting {@code parallelKeys}, a partition can stay paused for the whole outage, so
    * no poll reveals its end offset. This method therefore also asks the brokers for the end offsets
@@ -199,7 +206,9 @@ final class PollLoop implements ConsumerRebalanceListener {
 
   /**
    * Hands the batch to the worker, which prepares it while this thread commits the offsets of the
-   * previous batch. Once that commit has succeeded or failed, this method calls {@link Batch#release}, which lets the worker call the handler. The handler has to wait for the commit so that a crash can be traced to the right records, as {@link Batch#release} explains.
+   * previous batch. Once that commit has succeeded or failed, this method calls {@link
+   * Batch#release}, which lets the worker call the handler. The handler has to wait for the commit
+   * so that a crash can be traced to the right records, as {@link Batch#release} explains.
    */
   private void start(Batch batch) {
     inFlight = batch;
@@ -376,7 +385,9 @@ final class PollLoop implements ConsumerRebalanceListener {
     assigned.removeAll(partitions);
     offsets.revoked(partitions);
     if (inFlight != null) {
-      // Mark the partitions as revoked in the batch before worker.forget discards the worker's state for them. Otherwise, the worker could still take records of these partitions from the batch after that state has been discarded.
+      // Mark the partitions as revoked in the batch before worker.forget discards the worker's
+      // state for them. Otherwise, the worker could still take records of these partitions from the
+      // batch after that state has been discarded.
       inFlight.revoke(partitions);
     }
     worker.forget(partitions);

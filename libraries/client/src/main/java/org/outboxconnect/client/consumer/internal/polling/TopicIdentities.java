@@ -34,7 +34,10 @@ final class TopicIdentities implements AutoCloseable {
   private static final Duration MAX_WAIT = Duration.ofMillis(250);
 
   /**
-   * How long to wait for the brokers' first answer after partitions have been assigned. Until that answer arrives, the consumer cannot tell whether the offsets that it uses or commits belong to the current topic, or to a deleted topic of the same name. This wait is therefore longer than the usual {@link #MAX_WAIT}.
+   * How long to wait for the brokers' first answer after partitions have been assigned. Until that
+   * answer arrives, the consumer cannot tell whether the offsets that it uses or commits belong to
+   * the current topic, or to a deleted topic of the same name. This wait is therefore longer than
+   * the usual {@link #MAX_WAIT}.
    */
   private static final Duration FIRST_WAIT = Duration.ofSeconds(5);
 
@@ -71,7 +74,9 @@ final class TopicIdentities implements AutoCloseable {
    * Discards the pending request, and makes the next {@link #poll} send a new one. Call this after
    * reading committed offsets.
    *
-   * <p>Suppose that a request is sent, that the topic is then recreated, and that offsets are committed for the new topic. The consumer reads those offsets. If it used the answer to the earlier request, it would pair the new topic's offsets with the old topic's ID.
+   * <p>Suppose that a request is sent, that the topic is then recreated, and that offsets are
+   * committed for the new topic. The consumer reads those offsets. If it used the answer to the
+   * earlier request, it would pair the new topic's offsets with the old topic's ID.
    */
   void expire() {
     pending = null;

@@ -80,7 +80,8 @@ public final class Batch {
    * @param positions the consumer's position in each partition after the poll. A position can be
    *     more than one past the last record, because it skips Kafka's transaction markers
    * @param checkpoints the checkpoint of every assigned partition
-   * @param mirrored the partitions that have been mirrored from another Kafka cluster, and whose checkpoint was committed in that other cluster
+   * @param mirrored the partitions that have been mirrored from another Kafka cluster, and whose
+   *     checkpoint was committed in that other cluster
    */
   public Batch(
       ConsumerRecords<byte[], byte[]> polled,

@@ -31,7 +31,11 @@ import org.outboxconnect.client.consumer.internal.processing.RecordTransactions.
  * is paused, while the other partitions continue. After the pause, the record is polled again as
  * part of a later batch.
  *
- * <p>This class begins a batch while the thread that polls Kafka is still committing the previous batch's offsets. When that commit has ended, the polling thread <em>releases</em> the new batch. The application's handler must not run before the release. Suppose that the handler crashed the process before the offsets were committed. The consumer would restart with the previous batch, and would overwrite the marks that show which records caused the crash.
+ * <p>This class begins a batch while the thread that polls Kafka is still committing the previous
+ * batch's offsets. When that commit has ended, the polling thread <em>releases</em> the new batch.
+ * The application's handler must not run before the release. Suppose that the handler crashed the
+ * process before the offsets were committed. The consumer would restart with the previous batch,
+ * and would overwrite the marks that show which records caused the crash.
  */
 final class BatchProcessor implements Processor {
 
@@ -163,7 +167,9 @@ final class BatchProcessor implements Processor {
   }
 
   /**
-   * Retries the postponed records in {@code resumed}, whose pauses have ended, and returns the batch's other records. If a retried record is postponed again, the result omits all records of its partition.
+   * Retries the postponed records in {@code resumed}, whose pauses have ended, and returns the
+   * batch's other records. If a retried record is postponed again, the result omits all records of
+   * its partition.
    */
   private List<Received> retry(Begun begun, List<Received> resumed) {
     List<Received> rest = new ArrayList<>(begun.records());
@@ -250,7 +256,10 @@ final class BatchProcessor implements Processor {
   }
 
   /**
-   * Applies the records in one transaction. This method inserts the message IDs into the inbox at once, and then waits for {@link Batch#release} before it calls the handler. If the release takes longer than {@link #MAX_IDLE_IN_TRANSACTION}, the method rolls the transaction back, waits outside a transaction and starts again.
+   * Applies the records in one transaction. This method inserts the message IDs into the inbox at
+   * once, and then waits for {@link Batch#release} before it calls the handler. If the release
+   * takes longer than {@link #MAX_IDLE_IN_TRANSACTION}, the method rolls the transaction back,
+   * waits outside a transaction and starts again.
    */
   private Applied applyWhenReleased(
       Batch batch, List<Received.WithMessage> records, ConsumerDatabase.Write finish)
@@ -290,7 +299,10 @@ final class BatchProcessor implements Processor {
   private boolean processOne(Begun begun, Received record, Counting counting) {
     begun.batch().awaitRelease();
     stop.check();
-    // If this record was the only one in flight during a crash, it may have caused the crash. So count the crash as a failed attempt of this record. Do not do so with TransactionPer.RECORD. In that mode, the records of a batch commit one by one, so it is normal for the batch's last record to be the only one still marked as in flight.
+    // If this record was the only one in flight during a crash, it may have caused the crash. So
+    // count the crash as a failed attempt of this record. Do not do so with TransactionPer.RECORD.
+    // In that mode, the records of a batch commit one by one, so it is normal for the batch's last
+    // record to be the only one still marked as in flight.
     boolean crashedAlone =
         settings.transactionPer() == TransactionPer.BATCH
             && begun.previous().stream().anyMatch(row -> row.isOnly(record));

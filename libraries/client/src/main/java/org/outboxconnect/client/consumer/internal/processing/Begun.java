@@ -32,7 +32,10 @@ import org.outboxconnect.client.internal.TestResets;
 record Begun(Batch batch, List<Received> records, List<Progress> previous, ParkedRecords parked) {
 
   /**
-   * Begins a batch. This method first notes in {@code inbox_progress} that the offsets in {@code ranges} are being processed. It then checks that the database has not lost transactions. Finally, it looks up which of the records are already dead letters, and which of their keys have a dead letter.
+   * Begins a batch. This method first notes in {@code inbox_progress} that the offsets in {@code
+   * ranges} are being processed. It then checks that the database has not lost transactions.
+   * Finally, it looks up which of the records are already dead letters, and which of their keys
+   * have a dead letter.
    *
    * @throws Restored if the database has lost transactions; the batch then lists the partitions
    *     that must be read again
@@ -51,7 +54,9 @@ record Begun(Batch batch, List<Received> records, List<Progress> previous, Parke
             ? tables.parked().find(records, batch.ranges())
             : new ParkedRecords(settings.keyPolicy());
     Begun begun = new Begun(batch, records, previous, parked);
-    // If the batch is empty or has dead letters, check here that the inbox table has no defect, such as a missing primary key, that would keep it from detecting duplicates. For any other batch, the first insert into the inbox does this check.
+    // If the batch is empty or has dead letters, check here that the inbox table has no defect,
+    // such as a missing primary key, that would keep it from detecting duplicates. For any other
+    // batch, the first insert into the inbox does this check.
     if (records.isEmpty() || begun.hasDeadLetters()) {
       Optional<InboxDefect> defect = Backend.of(tables.connection()).findDefect(settings.schema());
       if (defect.isPresent()) {
@@ -74,7 +79,12 @@ record Begun(Batch batch, List<Received> records, List<Progress> previous, Parke
     List<Progress> behind = new ArrayList<>();
     for (Progress row : previous) {
       Long mirrored = batch.mirroredCheckpoint(row.partition());
-      // A partition is behind if its row in inbox_progress has not reached its checkpoint. If the partition has no row, run() is null, and the progress counts as 0. There is one exception. Suppose that the topic was mirrored from another Kafka cluster, and got a new name. The row is then missing although the database may have lost nothing, because the progress is still stored under the old name. The partition is not behind if the row with the old name has reached the checkpoint that was committed in the other cluster.
+      // A partition is behind if its row in inbox_progress has not reached its checkpoint. If the
+      // partition has no row, run() is null, and the progress counts as 0. There is one exception.
+      // Suppose that the topic was mirrored from another Kafka cluster, and got a new name. The row
+      // is then missing although the database may have lost nothing, because the progress is still
+      // stored under the old name. The partition is not behind if the row with the old name has
+      // reached the checkpoint that was committed in the other cluster.
       if (row.unfinished().first() < batch.checkpoint(row.partition())
           && !(row.run() == null
               && mirrored != null

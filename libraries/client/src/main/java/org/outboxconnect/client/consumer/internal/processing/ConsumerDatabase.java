@@ -72,13 +72,17 @@ final class ConsumerDatabase {
      */
     HANDLER,
     /**
-     * The transaction calls the handler for several records. After a deadlock or serialization failure, it is not retried as a whole. Instead, each record is retried in a transaction of its own.
+     * The transaction calls the handler for several records. After a deadlock or serialization
+     * failure, it is not retried as a whole. Instead, each record is retried in a transaction of
+     * its own.
      */
     DIVISIBLE_HANDLER
   }
 
   /**
-   * Returns the {@link HandlerClock}, which measures how long the current call of the handler has been running. Call the handler through that clock. If the call hangs, another thread can then end both the call and its transaction.
+   * Returns the {@link HandlerClock}, which measures how long the current call of the handler has
+   * been running. Call the handler through that clock. If the call hangs, another thread can then
+   * end both the call and its transaction.
    */
   HandlerClock clock() {
     return clock;
@@ -217,7 +221,9 @@ final class ConsumerDatabase {
   }
 
   /**
-   * Whether the failure shows that the application's {@code MessageContext} has selected a database that no longer exists. A connection pool reports a missing database like an outage, so the failure looks transient. Without this check, the transaction would be retried forever.
+   * Whether the failure shows that the application's {@code MessageContext} has selected a database
+   * that no longer exists. A connection pool reports a missing database like an outage, so the
+   * failure looks transient. Without this check, the transaction would be retried forever.
    */
   private boolean isRemovedTenant(Exception failure) {
     return settings.context() != null && SqlStates.isMissingDatabase(failure);

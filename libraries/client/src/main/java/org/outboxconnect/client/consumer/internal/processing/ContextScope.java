@@ -9,7 +9,9 @@ import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
 
 /**
- * Holds the context for one message, such as the message's tenant. The application's {@link MessageContext} has set this context on the current thread. Closing this scope removes the context.
+ * Holds the context for one message, such as the message's tenant. The application's {@link
+ * MessageContext} has set this context on the current thread. Closing this scope removes the
+ * context.
  */
 record ContextScope(@Nullable AutoCloseable context) implements AutoCloseable {
 

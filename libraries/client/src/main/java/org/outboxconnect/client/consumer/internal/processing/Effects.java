@@ -35,7 +35,8 @@ record Effects(Settings settings, Settings.Handler handler) {
   }
 
   /**
-   * Inserts the message IDs into the inbox and calls the handler for the new messages, both in the open transaction. Returns the number of new messages.
+   * Inserts the message IDs into the inbox and calls the handler for the new messages, both in the
+   * open transaction. Returns the number of new messages.
    */
   int apply(Connection connection, List<Received.WithMessage> records, BeforeHandler beforeHandler)
       throws SQLException, HandlerFailure {
@@ -77,7 +78,9 @@ record Effects(Settings settings, Settings.Handler handler) {
    * consumer, which publishes the event again. The replayed record has an inbox ID that is derived
    * from the event's ID but differs from it, so that the event is applied once more.
    *
-   * <p>For a replayed record, the result contains the event's own ID too. The inbox lacks that ID if the original record has not arrived yet. Recording the ID makes the inbox recognize the original record as a duplicate if it arrives after the replay.
+   * <p>For a replayed record, the result contains the event's own ID too. The inbox lacks that ID
+   * if the original record has not arrived yet. Recording the ID makes the inbox recognize the
+   * original record as a duplicate if it arrives after the replay.
    */
   private static List<UUID> idsOf(List<Received.WithMessage> records) {
     List<UUID> ids = new ArrayList<>(records.size());
@@ -111,7 +114,8 @@ record Effects(Settings settings, Settings.Handler handler) {
   }
 
   /**
-   * Returns, for each of the given IDs, the first record with that ID. A message that occurs twice in {@code records} is thus handled only once.
+   * Returns, for each of the given IDs, the first record with that ID. A message that occurs twice
+   * in {@code records} is thus handled only once.
    */
   private static List<Received.WithMessage> withIds(
       List<Received.WithMessage> records, List<UUID> ids) {
@@ -127,9 +131,11 @@ record Effects(Settings settings, Settings.Handler handler) {
   }
 
   /**
-   * Returns the records with their full payloads. If the writer has put a payload into a payload store such as S3, the record contains only a reference, and this method fetches the payload.
- *
- * <p>The payload of a duplicate may already have expired from the payload store. This method therefore runs after the inbox insert has filtered out the duplicates.
+   * Returns the records with their full payloads. If the writer has put a payload into a payload
+   * store such as S3, the record contains only a reference, and this method fetches the payload.
+   *
+   * <p>The payload of a duplicate may already have expired from the payload store. This method
+   * therefore runs after the inbox insert has filtered out the duplicates.
    */
   private List<Received.WithMessage> withPayloads(
       Connection connection, List<Received.WithMessage> records) throws HandlerFailure {

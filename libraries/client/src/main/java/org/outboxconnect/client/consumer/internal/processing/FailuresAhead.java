@@ -16,7 +16,10 @@ import org.outboxconnect.client.consumer.internal.Settings;
  * KeyScheduler}). It runs <em>ahead</em> if an earlier record of its partition is still unfinished.
  * It runs in its <em>turn</em> once all earlier records have finished.
  *
- * <p>A record's attempts are counted in the database only when the record runs in its turn, and only then can the record become a dead letter. If a record fails while it runs ahead, this class counts the failure in memory. It uses that count to decide whether the record may run ahead again after a backoff, or has to wait for its turn.
+ * <p>A record's attempts are counted in the database only when the record runs in its turn, and
+ * only then can the record become a dead letter. If a record fails while it runs ahead, this class
+ * counts the failure in memory. It uses that count to decide whether the record may run ahead again
+ * after a backoff, or has to wait for its turn.
  */
 final class FailuresAhead {
 

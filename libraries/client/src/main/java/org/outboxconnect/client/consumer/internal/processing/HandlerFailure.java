@@ -19,7 +19,10 @@ final class HandlerFailure extends Exception {
   /** The phase of a message's processing in which the failure occurred. */
   enum Phase {
     /**
-     * The failure occurred before the handler was called, in the application's message filter or in the application's {@code MessageContext}. A {@code MessageContext} can select another database for a message, such as a tenant's database. This phase also applies if the selected database is unusable.
+     * The failure occurred before the handler was called, in the application's message filter or in
+     * the application's {@code MessageContext}. A {@code MessageContext} can select another
+     * database for a message, such as a tenant's database. This phase also applies if the selected
+     * database is unusable.
      */
     BEFORE_HANDLER,
     HANDLER,
@@ -38,14 +41,20 @@ final class HandlerFailure extends Exception {
   private final Phase phase;
   private final boolean connectionBroken;
 
-  /** Wraps an exception that the handler has thrown, and tests whether the handler's connection still works. */
+  /**
+   * Wraps an exception that the handler has thrown, and tests whether the handler's connection
+   * still works.
+   */
   HandlerFailure(Throwable cause, Connection connection) {
     super(cause);
     this.phase = Phase.HANDLER;
     this.connectionBroken = !isValid(connection);
   }
 
-  /** Wraps an exception when there is no connection to test. This constructor infers from the exception whether the connection was lost. */
+  /**
+   * Wraps an exception when there is no connection to test. This constructor infers from the
+   * exception whether the connection was lost.
+   */
   HandlerFailure(Throwable cause, Phase phase) {
     super(cause);
     this.phase = phase;

@@ -10,7 +10,8 @@ import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.contract.internal.tracing.AgentSpans;
 
 /**
- * Describes the tracing span, of the kind CONSUMER, in which the handler processes one message. The description does not depend on which tracer creates the span.
+ * Describes the tracing span, of the kind CONSUMER, in which the handler processes one message. The
+ * description does not depend on which tracer creates the span.
  *
  * @param attributes the span's attributes, each a string or a long
  * @param continuesTrace true if the span continues the writer's trace, and false if it only links
@@ -19,13 +20,18 @@ import org.outboxconnect.contract.internal.tracing.AgentSpans;
 public record HandlerSpan(String name, Map<String, Object> attributes, boolean continuesTrace) {
 
   /**
-   * The age of an event from which the handler's span only links to the writer's trace, instead of continuing that trace. A tracing back end waits only a limited time for a trace's spans, and then decides whether to keep the trace. For an event of this age, the wait is already over, so the handler's span would arrive too late to be part of the decision.
+   * The age of an event from which the handler's span only links to the writer's trace, instead of
+   * continuing that trace. A tracing back end waits only a limited time for a trace's spans, and
+   * then decides whether to keep the trace. For an event of this age, the wait is already over, so
+   * the handler's span would arrive too late to be part of the decision.
    */
   private static final Duration MAX_TRACE_AGE = Duration.ofMinutes(1);
 
   static HandlerSpan of(Received.WithMessage record) {
     InboxMessage message = record.message();
-    // If the event's ID is a UUIDv7, the ID contains the time at which the event was written. Use the record's timestamp only for other IDs, because that timestamp is set by the relay, not by the writer.
+    // If the event's ID is a UUIDv7, the ID contains the time at which the event was written. Use
+    // the record's timestamp only for other IDs, because that timestamp is set by the relay, not by
+    // the writer.
     UUID id = message.id();
     long written =
         id.version() == 7 ? id.getMostSignificantBits() >>> 16 : record.raw().timestamp();

@@ -28,7 +28,9 @@ import org.outboxconnect.client.internal.Backend;
  * Runs the transactions that call the handler, and decides whether a failure is caused by the
  * records or affects the whole consumer.
  *
- * <p>A transaction can have committed even though an exception was thrown, for example by a callback that runs after the commit. To find out whether it has, this class checks whether the inbox has the records' rows.
+ * <p>A transaction can have committed even though an exception was thrown, for example by a
+ * callback that runs after the commit. To find out whether it has, this class checks whether the
+ * inbox has the records' rows.
  *
  * <p>Not thread-safe.
  */

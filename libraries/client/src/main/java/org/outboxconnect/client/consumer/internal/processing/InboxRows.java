@@ -10,11 +10,14 @@ import org.outboxconnect.client.consumer.internal.Restored;
 import org.outboxconnect.client.consumer.internal.Settings;
 
 /**
- * Checks that the inbox still has the rows of records that the consumer has applied. A missing row shows that a restore of the database has undone the record. The check is needed for a record that was applied while an earlier record of its partition was still unfinished.
+ * Checks that the inbox still has the rows of records that the consumer has applied. A missing row
+ * shows that a restore of the database has undone the record. The check is needed for a record that
+ * was applied while an earlier record of its partition was still unfinished.
  *
  * <p>The table {@code inbox_progress} stores the offset up to which each partition is finished.
  * Suppose that the consumer processes keys in parallel, and applies record 11 while record 10 is
- * unfinished. The stored offset cannot advance past record 10. If a restore now undoes record 11, the stored offset stays the same, so only the missing inbox row reveals the loss.
+ * unfinished. The stored offset cannot advance past record 10. If a restore now undoes record 11,
+ * the stored offset stays the same, so only the missing inbox row reveals the loss.
  *
  * <p>The check inserts the records' IDs into the inbox again. If an ID turns out to be new, its row
  * was lost, and the transaction is rolled back. The check does not use a SELECT, because a SELECT
@@ -43,7 +46,8 @@ record InboxRows(Settings settings, ConsumerDatabase database) {
    * record's inbox row is then in that database.
    *
    * @throws Restored if a row is missing, or if the row's database cannot be used. The consumer
-   *     then processes the record again. If the database cannot be used at that time either, the consumer counts a failed attempt to apply the record
+   *     then processes the record again. If the database cannot be used at that time either, the
+   *     consumer counts a failed attempt to apply the record
    */
   @SuppressWarnings(
       "try") // The try block does not use the scope variable, which exists only to be closed.

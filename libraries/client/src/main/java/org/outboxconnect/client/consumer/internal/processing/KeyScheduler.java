@@ -22,9 +22,9 @@ import org.outboxconnect.client.consumer.internal.processing.PartitionWindow.Ent
  * records of different keys in parallel. It has no threads, clock or I/O, so that a simulation can
  * test it. Not thread-safe.
  *
- * <p>For each partition, the table {@code inbox_progress} stores the offset up to which all records are finished. The
- * table has <em>passed</em> a record when the partition's offset in the table is beyond that
- * record. A <em>checkpoint</em> is an offset that the table is known to have reached.
+ * <p>For each partition, the table {@code inbox_progress} stores the offset up to which all records
+ * are finished. The table has <em>passed</em> a record when the partition's offset in the table is
+ * beyond that record. A <em>checkpoint</em> is an offset that the table is known to have reached.
  *
  * <p>To <em>run</em> a record means to process it with the application's handler. A record has a
  * limited number of <em>attempts</em> before it becomes a dead letter. A record runs in one of two
@@ -47,12 +47,14 @@ import org.outboxconnect.client.consumer.internal.processing.PartitionWindow.Ent
 final class KeyScheduler<R> {
 
   /**
-   * The number of ready records per thread at which the consumer stops reading a partition. A record is <em>ready</em> if it may run ahead, and waits only for a free thread.
+   * The number of ready records per thread at which the consumer stops reading a partition. A
+   * record is <em>ready</em> if it may run ahead, and waits only for a free thread.
    */
   private static final int READY_PER_THREAD = 4;
 
   /**
-   * The fraction of a partition's share of the memory {@link Limit} that the partition may always use, even if the other partitions have used up the whole limit.
+   * The fraction of a partition's share of the memory {@link Limit} that the partition may always
+   * use, even if the other partitions have used up the whole limit.
    */
   private static final double RESERVE = 0.1;
 
@@ -95,7 +97,8 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * A record that may run now. The {@code predecessors} are earlier records of the same key that have finished, and so should have inbox rows.
+   * A record that may run now. The {@code predecessors} are earlier records of the same key that
+   * have finished, and so should have inbox rows.
    *
    * <p>A restore of the database can undo the work of earlier records. To detect that, the record's
    * transaction checks that {@code inbox_progress} is still at or beyond the offset {@code
@@ -115,9 +118,11 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * A sequence of {@code count} finished records of one partition that {@code inbox_progress} has not passed yet. The caller makes the table pass them by storing the offset {@code end}. The caller may do so only if the
-   * table's offset is still at or beyond {@code checkpoint}, and the inbox still has a row for each
-   * record in {@code rows}. As for a {@link Task}, these checks detect a restore of the database.
+   * A sequence of {@code count} finished records of one partition that {@code inbox_progress} has
+   * not passed yet. The caller makes the table pass them by storing the offset {@code end}. The
+   * caller may do so only if the table's offset is still at or beyond {@code checkpoint}, and the
+   * inbox still has a row for each record in {@code rows}. As for a {@link Task}, these checks
+   * detect a restore of the database.
    */
   record Pass<R>(PartitionWindow<R> window, int count, long end, long checkpoint, List<R> rows) {
 
@@ -131,8 +136,13 @@ final class KeyScheduler<R> {
    *
    * @param committable the offset that may be committed
    * @param position the next offset to read
-   * @param interruptedTo the end of the range of interrupted records, or 0 if there is no such range. A record is <em>interrupted</em> if it may have been running when a consumer's process crashed
-   * @param countedTo the offset below which the partition's next consumer has to count each attempt before it calls the handler. An attempt then counts even if it crashes the process. The offset covers the unfinished interrupted records, and a record that has used an attempt and waits for another. It is 0 if there are no such records
+   * @param interruptedTo the end of the range of interrupted records, or 0 if there is no such
+   *     range. A record is <em>interrupted</em> if it may have been running when a consumer's
+   *     process crashed
+   * @param countedTo the offset below which the partition's next consumer has to count each attempt
+   *     before it calls the handler. An attempt then counts even if it crashes the process. The
+   *     offset covers the unfinished interrupted records, and a record that has used an attempt and
+   *     waits for another. It is 0 if there are no such records
    */
   record Standing(
       long committable, long checkpoint, long position, long interruptedTo, long countedTo) {}
@@ -227,7 +237,9 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Whether a partition should be read. Polled records that do not fit into the partition's share of the {@link Limit} are dropped, and have to be fetched again. To make that less frequent, a partition stays paused until a tenth of its share is free.
+   * Whether a partition should be read. Polled records that do not fit into the partition's share
+   * of the {@link Limit} are dropped, and have to be fetched again. To make that less frequent, a
+   * partition stays paused until a tenth of its share is free.
    */
   boolean wantsRecords(TopicPartition partition) {
     PartitionWindow<R> window = windows.get(partition);
@@ -362,7 +374,9 @@ final class KeyScheduler<R> {
    * Starts a redrive if no turn is running and a thread is free. The redrive counts as a turn, so
    * no record gets a turn, or becomes a dead letter, until the redrive ends.
    *
-   * <p>A dead letter can block its key. Each later record of that key then becomes a dead letter too, when its turn comes. If turns continued during the redrive, a busy key would get new dead letters as fast as the redrive applies the old ones.
+   * <p>A dead letter can block its key. Each later record of that key then becomes a dead letter
+   * too, when its turn comes. If turns continued during the redrive, a busy key would get new dead
+   * letters as fast as the redrive applies the old ones.
    */
   boolean startRedrive() {
     if (isTurnTaken || running >= threads) {
@@ -455,7 +469,10 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Returns the finished records that {@code inbox_progress} may pass now. Each call returns a record again until the caller has reported the record to {@link #passed}, so the results of two calls can overlap. The caller must therefore finish processing one result before it processes another.
+   * Returns the finished records that {@code inbox_progress} may pass now. Each call returns a
+   * record again until the caller has reported the record to {@link #passed}, so the results of two
+   * calls can overlap. The caller must therefore finish processing one result before it processes
+   * another.
    */
   List<Pass<R>> passes() {
     List<Pass<R>> passes = new ArrayList<>();

@@ -26,7 +26,8 @@ import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
  * finished. The table {@code inbox_progress} stores the offset up to which each partition is
  * finished.
  *
- * <p>A restore of the database can undo the work of earlier records. To detect a restore, the lane checks the checkpoint and the predecessors of a task:
+ * <p>A restore of the database can undo the work of earlier records. To detect a restore, the lane
+ * checks the checkpoint and the predecessors of a task:
  *
  * <ul>
  *   <li>The task's <em>checkpoint</em> is an offset that {@code inbox_progress} has already
@@ -53,7 +54,9 @@ final class Lane {
   private boolean hasCalledHandler;
 
   /**
-   * Creates a lane. All lanes can share {@code topic}, the writer of the dead-letter topic. A lane uses that writer only for a record that runs in its turn, and only one record at a time runs in its turn.
+   * Creates a lane. All lanes can share {@code topic}, the writer of the dead-letter topic. A lane
+   * uses that writer only for a record that runs in its turn, and only one record at a time runs in
+   * its turn.
    */
   Lane(Shared shared, DeadLetterTopic topic) {
     this.shared = shared;
@@ -73,9 +76,15 @@ final class Lane {
   KeyScheduler.Outcome runAhead(Task<Pending> task) throws HandlerFailure {
     stop.check();
     if (shared.settings().context() != null) {
-      // Check the checkpoint in a separate transaction, because the record's own transaction may wrongly skip that check.
+      // Check the checkpoint in a separate transaction, because the record's own transaction may
+      // wrongly skip that check.
       //
-      // In a multi-tenant application, the MessageContext can direct the record's transaction to a tenant's database instead of the consumer's own database. Only the consumer's own database has the consumer's row in inbox_progress. A transaction that does not find that row therefore assumes that it is in a tenant's database, and skips the check. But a restore of the consumer's own database can remove the row too. The transaction would then skip the check, and the restore would go unnoticed.
+      // In a multi-tenant application, the MessageContext can direct the record's transaction to a
+      // tenant's database instead of the consumer's own database. Only the consumer's own database
+      // has the consumer's row in inbox_progress. A transaction that does not find that row
+      // therefore assumes that it is in a tenant's database, and skips the check. But a restore of
+      // the consumer's own database can remove the row too. The transaction would then skip the
+      // check, and the restore would go unnoticed.
       database.execute(tables -> requireCheckpoint(tables, task));
     }
     try {
@@ -128,9 +137,13 @@ final class Lane {
     }
 
     /**
-     * Checks that the inbox still has the row of each predecessor that has the same ID as this record. The IDs are the same if this record is a duplicate of the predecessor, or if an operator has published the predecessor's event again with {@code outboxctl replay}.
- *
- * <p>This check has to run before this record's own ID is inserted into the inbox. Suppose that a restore has removed the predecessor's row. The insert would recreate that row, and a check after the insert would find nothing missing.
+     * Checks that the inbox still has the row of each predecessor that has the same ID as this
+     * record. The IDs are the same if this record is a duplicate of the predecessor, or if an
+     * operator has published the predecessor's event again with {@code outboxctl replay}.
+     *
+     * <p>This check has to run before this record's own ID is inserted into the inbox. Suppose that
+     * a restore has removed the predecessor's row. The insert would recreate that row, and a check
+     * after the insert would find nothing missing.
      */
     @Override
     public void checkBeforeInsert(Connection connection) throws SQLException {

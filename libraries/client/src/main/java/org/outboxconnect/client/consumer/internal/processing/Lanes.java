@@ -30,9 +30,18 @@ import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Task;
  * each of its tasks processes one record. Each running task uses one {@link Lane}, which holds the
  * objects that its thread needs.
  *
- * <p>A record runs in one of two ways: <ul> <li><em>Ahead</em>, which means that it waits only for the earlier records of its own key. Earlier records of other keys in its partition may be unfinished. <li>In its <em>turn</em>, which comes only when all earlier records of its partition have finished. </ul>
+ * <p>A record runs in one of two ways:
  *
- * <p>Only a turn stores a record's failed attempts in the database, and only a turn can create a dead letter. If a record fails while it runs ahead, it may be retried ahead. Unless such a retry succeeds, the record later runs in its turn.
+ * <ul>
+ *   <li><em>Ahead</em>, which means that it waits only for the earlier records of its own key.
+ *       Earlier records of other keys in its partition may be unfinished.
+ *   <li>In its <em>turn</em>, which comes only when all earlier records of its partition have
+ *       finished.
+ * </ul>
+ *
+ * <p>Only a turn stores a record's failed attempts in the database, and only a turn can create a
+ * dead letter. If a record fails while it runs ahead, it may be retried ahead. Unless such a retry
+ * succeeds, the record later runs in its turn.
  *
  * <p>This class also runs redrives, which process dead letters again. Only one turn or redrive runs
  * at a time.
@@ -220,7 +229,9 @@ final class Lanes {
       idle.push(lane);
     }
     if (failure instanceof Restored) {
-      // The task has found that the database has lost transactions. Set isRestored, which makes the consumer read its partitions again. If the lane was asked to stop, the task's partition will be read again anyway, so isRestored need not be set.
+      // The task has found that the database has lost transactions. Set isRestored, which makes the
+      // consumer read its partitions again. If the lane was asked to stop, the task's partition
+      // will be read again anyway, so isRestored need not be set.
       isRestored |= !lane.stop.isRequested();
     } else if (failure != null && !(failure instanceof Stopped) && fatal == null) {
       fatal = failure;
@@ -235,7 +246,10 @@ final class Lanes {
     try {
       KeyScheduler.Outcome outcome = lane.runAhead(task);
       return () -> {
-        // The class Outages tracks how long each partition has waited for a service that the handler needs. Only the partition's first unfinished record can start such a wait, so only that record's success may end the wait. Report the success if this task ran that record.
+        // The class Outages tracks how long each partition has waited for a service that the
+        // handler needs. Only the partition's first unfinished record can start such a wait, so
+        // only that record's success may end the wait. Report the success if this task ran that
+        // record.
         if (outcome != KeyScheduler.Outcome.FILTERED && scheduler.isLowestUnfinished(task)) {
           shared.outages().succeeded(List.of(pending.readable()));
         }
@@ -249,7 +263,9 @@ final class Lanes {
   private Runnable afterFailure(Task<Pending> task, HandlerFailure failure) {
     Pending pending = task.record();
     // The record has failed while it ran ahead. The failure must be logged, and the application's
-    // failure policy must decide whether to retry. If all earlier records of the partition have finished (isLowest), the record's turn comes next, so leave the logging and the decision to that turn. Otherwise the turn cannot begin yet, so do both here.
+    // failure policy must decide whether to retry. If all earlier records of the partition have
+    // finished (isLowest), the record's turn comes next, so leave the logging and the decision to
+    // that turn. Otherwise the turn cannot begin yet, so do both here.
     boolean isLowest = ask(current -> current.isLowestUnfinished(task));
     Optional<Duration> backoff =
         isLowest ? Optional.empty() : failuresAhead.backoff(pending, failure);
@@ -257,7 +273,11 @@ final class Lanes {
       failuresAhead.log(pending.record, failure);
     }
     return () -> {
-      // If pending.failure is set, the record's turn counts that failure as an attempt, instead of calling the handler. Set the field in two cases. The first is that the turn comes next. The second is that the handler has committed part of its transaction, because another call would repeat that part. In all other cases, let the turn call the handler again, because the cause of the failure may be gone by then.
+      // If pending.failure is set, the record's turn counts that failure as an attempt, instead of
+      // calling the handler. Set the field in two cases. The first is that the turn comes next. The
+      // second is that the handler has committed part of its transaction, because another call
+      // would repeat that part. In all other cases, let the turn call the handler again, because
+      // the cause of the failure may be gone by then.
       if (isLowest || failure.isPartlyCommitted()) {
         pending.failure = failure;
       }

@@ -30,7 +30,9 @@ import org.outboxconnect.client.consumer.internal.Settings;
  * if it keeps failing.
  *
  * <p>No record is delayed by {@code maxWait} twice. Suppose that record A waits for the whole
- * {@code maxWait}, while record B is already in the partition behind A. B is thus delayed too. The handler then succeeds, which ends the outage. If B fails afterwards, B does not wait a second time. Even its first failure counts as an attempt.
+ * {@code maxWait}, while record B is already in the partition behind A. B is thus delayed too. The
+ * handler then succeeds, which ends the outage. If B fails afterwards, B does not wait a second
+ * time. Even its first failure counts as an attempt.
  *
  * <p>Thread-safe.
  */

@@ -70,7 +70,9 @@ final class ParallelProcessor implements Processor {
   private long checkDueAt = System.nanoTime();
 
   /**
-   * The offsets that the last batch reported as safe to commit to Kafka. Between two batches, a thread of the pool can also advance {@code inbox_progress}. {@link #wantsBatch} notices that by comparing these offsets with the current ones.
+   * The offsets that the last batch reported as safe to commit to Kafka. Between two batches, a
+   * thread of the pool can also advance {@code inbox_progress}. {@link #wantsBatch} notices that by
+   * comparing these offsets with the current ones.
    */
   private volatile Map<TopicPartition, Long> reported = Map.of();
 
@@ -207,9 +209,22 @@ final class ParallelProcessor implements Processor {
   }
 
   /**
-   * Checks that {@code inbox_progress} is still at or beyond each checkpoint, and extends each partition's in-flight mark over the new records.
- *
- * <p>This method also detects a crash of the previous process. It passes a range of offsets for each partition to {@link Begun#begin}, which reports a crash if the range overlaps the partition's stored in-flight mark. The range depends on the partition: <ul> <li>If the partition is open, this process has written the mark, so the mark does not indicate a crash. The range is empty. <li>If the partition is not open yet, the range begins with the polled records. Those records alone might not reach the mark of a crashed process. The poll begins at the offset that was committed to Kafka, and that offset can lie far before the mark, because it is committed only after {@code inbox_progress} has advanced. The range is therefore extended by {@link #READ_AHEAD}, the most records that a consumer holds in memory. </ul>
+   * Checks that {@code inbox_progress} is still at or beyond each checkpoint, and extends each
+   * partition's in-flight mark over the new records.
+   *
+   * <p>This method also detects a crash of the previous process. It passes a range of offsets for
+   * each partition to {@link Begun#begin}, which reports a crash if the range overlaps the
+   * partition's stored in-flight mark. The range depends on the partition:
+   *
+   * <ul>
+   *   <li>If the partition is open, this process has written the mark, so the mark does not
+   *       indicate a crash. The range is empty.
+   *   <li>If the partition is not open yet, the range begins with the polled records. Those records
+   *       alone might not reach the mark of a crashed process. The poll begins at the offset that
+   *       was committed to Kafka, and that offset can lie far before the mark, because it is
+   *       committed only after {@code inbox_progress} has advanced. The range is therefore extended
+   *       by {@link #READ_AHEAD}, the most records that a consumer holds in memory.
+   * </ul>
    */
   private Begun begin(
       Tables tables, Batch batch, List<Received> records, Map<TopicPartition, Standing> open)
@@ -296,7 +311,11 @@ final class ParallelProcessor implements Processor {
   /**
    * Removes the in-flight marks, so that an orderly stop does not look like a crash.
    *
-   * <p>A mark stays in two cases: a record was in flight during an earlier crash and is still unfinished, or a record has failed and is waiting for its next attempt. A record has only a limited number of attempts. For a record within a mark, the partition's next consumer counts each attempt before it calls the handler. The attempt thus counts even if it crashes the process.
+   * <p>A mark stays in two cases: a record was in flight during an earlier crash and is still
+   * unfinished, or a record has failed and is waiting for its next attempt. A record has only a
+   * limited number of attempts. For a record within a mark, the partition's next consumer counts
+   * each attempt before it calls the handler. The attempt thus counts even if it crashes the
+   * process.
    */
   private void unmark(Map<TopicPartition, Standing> standings) {
     Map<TopicPartition, Long> counted = new HashMap<>();

@@ -27,15 +27,21 @@ import org.outboxconnect.client.consumer.internal.Range;
  * the stored offset is beyond the record's offset. A finished record stays in this window until the
  * table has passed it. The <em>lowest</em> of several records is the one with the lowest offset.
  *
- * <p>To <em>run</em> a record means to process it in a transaction. A record that keeps failing gets a limited number of <em>attempts</em>, and then becomes a dead letter. A record runs in one of two ways:
+ * <p>To <em>run</em> a record means to process it in a transaction. A record that keeps failing
+ * gets a limited number of <em>attempts</em>, and then becomes a dead letter. A record runs in one
+ * of two ways:
  *
  * <ul>
  *   <li><em>Ahead</em>, as soon as the earlier records of its key have finished. Earlier records of
- *       other keys may still be unfinished. If the record fails, the failure does not count as an attempt.
- *   <li>In its <em>turn</em>, once the table has passed all earlier records of the partition. Attempts are counted only in a turn, and only in a turn can the record become a dead letter.
+ *       other keys may still be unfinished. If the record fails, the failure does not count as an
+ *       attempt.
+ *   <li>In its <em>turn</em>, once the table has passed all earlier records of the partition.
+ *       Attempts are counted only in a turn, and only in a turn can the record become a dead
+ *       letter.
  * </ul>
  *
- * <p>A record normally runs ahead. It needs a turn if, for example, it has failed while running ahead, or an earlier record of its key is a dead letter.
+ * <p>A record normally runs ahead. It needs a turn if, for example, it has failed while running
+ * ahead, or an earlier record of its key is a dead letter.
  *
  * @param <R> the type of the records, whose content this class never inspects
  */
@@ -199,9 +205,13 @@ final class PartitionWindow<R> {
   }
 
   /**
-   * Returns the offset below which attempts have to be counted in advance. The consumer that gets this partition next counts each attempt of those records before it calls the handler, so that an attempt counts even if it crashes the process.
+   * Returns the offset below which attempts have to be counted in advance. The consumer that gets
+   * this partition next counts each attempt of those records before it calls the handler, so that
+   * an attempt counts even if it crashes the process.
    *
-   * <p>The offset lies beyond all unfinished interrupted records. It also lies beyond the lowest unfinished record, if that record has already used an attempt. The result is 0 if there is no record of either kind.
+   * <p>The offset lies beyond all unfinished interrupted records. It also lies beyond the lowest
+   * unfinished record, if that record has already used an attempt. The result is 0 if there is no
+   * record of either kind.
    */
   long countedTo() {
     Entry<R> lowest = rest.peekFirst();
@@ -308,7 +318,8 @@ final class PartitionWindow<R> {
   }
 
   /**
-   * Notes that the lowest unfinished record has been applied or dead-lettered in its turn, and that {@code inbox_progress} has passed the record.
+   * Notes that the lowest unfinished record has been applied or dead-lettered in its turn, and that
+   * {@code inbox_progress} has passed the record.
    *
    * @param holdsKey whether the record is a dead letter that blocks the later records of its key
    */

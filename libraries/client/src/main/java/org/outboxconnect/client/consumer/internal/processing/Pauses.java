@@ -40,7 +40,8 @@ final class Pauses {
   }
 
   /**
-   * Ends the pause of the given record's partition. Returns whether the given record is the one for which {@link #postpone} has paused the partition.
+   * Ends the pause of the given record's partition. Returns whether the given record is the one for
+   * which {@link #postpone} has paused the partition.
    */
   boolean resume(Received first) {
     Pause pause = pauses.remove(first.partition());

@@ -8,16 +8,22 @@ import org.outboxconnect.client.consumer.internal.Received;
  * The fields need no synchronization, because the object moves from one thread to the next only
  * under the lock that guards the scheduler.
  *
- * <p>The scheduler processes the records of different keys in parallel. A record runs <em>ahead</em> if it is processed while earlier records of its partition may be unfinished. It runs in its <em>turn</em> if it is processed after all of those records have finished.
+ * <p>The scheduler processes the records of different keys in parallel. A record runs
+ * <em>ahead</em> if it is processed while earlier records of its partition may be unfinished. It
+ * runs in its <em>turn</em> if it is processed after all of those records have finished.
  *
- * <p>A record gets a limited number of <em>attempts</em> before it becomes a dead letter. Its attempts are counted in the database only when it runs in its turn, and only then can it become a dead letter.
+ * <p>A record gets a limited number of <em>attempts</em> before it becomes a dead letter. Its
+ * attempts are counted in the database only when it runs in its turn, and only then can it become a
+ * dead letter.
  */
 final class Pending {
 
   final Received record;
 
   /**
-   * A failure that occurred while the record ran ahead and that has not been dealt with yet, or null. When the record next runs in its turn, this failure is counted as an attempt, instead of the handler being called again.
+   * A failure that occurred while the record ran ahead and that has not been dealt with yet, or
+   * null. When the record next runs in its turn, this failure is counted as an attempt, instead of
+   * the handler being called again.
    */
   @Nullable HandlerFailure failure;
 

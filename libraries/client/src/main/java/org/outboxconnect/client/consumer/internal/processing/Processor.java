@@ -30,7 +30,8 @@ interface Processor {
   Duration pauseOf(TopicPartition partition);
 
   /**
-   * Whether the processor has progress or a failure to report. It can report only through a batch, so it then needs another batch, even one without records.
+   * Whether the processor has progress or a failure to report. It can report only through a batch,
+   * so it then needs another batch, even one without records.
    */
   default boolean wantsBatch() {
     return false;
@@ -56,7 +57,9 @@ interface Processor {
   }
 
   /**
-   * Waits for the records that are still being processed in the given partitions, and writes the final progress of those partitions into the batch. The caller has first passed the partitions to {@link #drain}.
+   * Waits for the records that are still being processed in the given partitions, and writes the
+   * final progress of those partitions into the batch. The caller has first passed the partitions
+   * to {@link #drain}.
    *
    * @param deadline the value of {@link System#nanoTime} at which to stop waiting
    */

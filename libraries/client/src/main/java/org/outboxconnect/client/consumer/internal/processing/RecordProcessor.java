@@ -31,7 +31,10 @@ final class RecordProcessor {
   private static final Logger LOG = System.getLogger(RecordProcessor.class.getName());
 
   /**
-   * The longest backoff for which the processing thread sleeps. For a longer backoff, the consumer pauses the record's partition instead, and fetches that partition's records again after the pause. Both ways of waiting delay the other partitions. Up to this limit, sleeping delays them less.
+   * The longest backoff for which the processing thread sleeps. For a longer backoff, the consumer
+   * pauses the record's partition instead, and fetches that partition's records again after the
+   * pause. Both ways of waiting delay the other partitions. Up to this limit, sleeping delays them
+   * less.
    */
   private static final Duration MAX_SLEEP = Duration.ofMillis(10);
 
@@ -70,7 +73,9 @@ final class RecordProcessor {
     ON_FAILURE,
     BEFORE_ATTEMPT,
     /**
-     * Like {@link #BEFORE_ATTEMPT}, but also counts the crash of the consumer's previous process as an attempt. This value is used for a record that was the only record in flight at the time of that crash, because the record may have caused the crash.
+     * Like {@link #BEFORE_ATTEMPT}, but also counts the crash of the consumer's previous process as
+     * an attempt. This value is used for a record that was the only record in flight at the time of
+     * that crash, because the record may have caused the crash.
      */
     INCLUDING_LAST_CRASH
   }
@@ -78,9 +83,12 @@ final class RecordProcessor {
   /**
    * Retries one record until it is applied or dead-lettered.
    *
-   * @param earlier the failure of an attempt that ran before this call, but has not been counted yet; null if there is none
-   * @param first when to count the first attempt that this call makes; every further attempt is counted before it runs
- * @param parked the dead letters that can affect the record. If this method dead-letters the record, it adds the record to them
+   * @param earlier the failure of an attempt that ran before this call, but has not been counted
+   *     yet; null if there is none
+   * @param first when to count the first attempt that this call makes; every further attempt is
+   *     counted before it runs
+   * @param parked the dead letters that can affect the record. If this method dead-letters the
+   *     record, it adds the record to them
    * @param finish statements to run in the transaction that applies, dead-letters or skips the
    *     record
    * @throws Pauses.Postponed if the record has to wait for a service that is down, or for its next

@@ -84,7 +84,8 @@ final class RecordTransactions {
    * therefore does not advance {@code inbox_progress}, the table that stores the offset up to which
    * each partition is finished.
    *
-   * @param check a check that runs at the end of the transaction. It is skipped if the transaction is in a tenant's database
+   * @param check a check that runs at the end of the transaction. It is skipped if the transaction
+   *     is in a tenant's database
    */
   Applied applyAhead(Received.WithMessage record, Guard guard, ConsumerDatabase.Write check)
       throws HandlerFailure {
@@ -95,8 +96,10 @@ final class RecordTransactions {
    * Applies the records in one transaction, commits it, and reports the result to the application's
    * listener.
    *
-   * @param inside the statements to run at the end of the transaction. They are skipped if the transaction is in a tenant's database
- * @param afterTenant the statements to run after a transaction in a tenant's database; null if there are none. They run in a second transaction, in the consumer's own database
+   * @param inside the statements to run at the end of the transaction. They are skipped if the
+   *     transaction is in a tenant's database
+   * @param afterTenant the statements to run after a transaction in a tenant's database; null if
+   *     there are none. They run in a second transaction, in the consumer's own database
    */
   private Applied commit(
       List<Received.WithMessage> records,
@@ -144,7 +147,9 @@ final class RecordTransactions {
       database.clock().handle(connection, records);
     } finally {
       handlerTime = Duration.ofNanos(System.nanoTime() - start);
-      // The handler's call may have left the thread's interrupt flag set. Keep the flag only if the interrupt may come from a shutdown. A shutdown first requests a stop and then interrupts the thread, so the flag can be cleared if no stop is requested.
+      // The handler's call may have left the thread's interrupt flag set. Keep the flag only if the
+      // interrupt may come from a shutdown. A shutdown first requests a stop and then interrupts
+      // the thread, so the flag can be cleared if no stop is requested.
       if (!stop.isRequested()) {
         Thread.interrupted();
       }

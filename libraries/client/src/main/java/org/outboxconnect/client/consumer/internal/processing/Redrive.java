@@ -130,7 +130,10 @@ public final class Redrive {
     }
     List<Received.WithMessage> rejected = new ArrayList<>();
     List<Received.WithMessage> accepted = unhandled.select(List.of(readable), rejected);
-    // Check the record's row in inbox_parked in a separate transaction. At an isolation level such as REPEATABLE READ, a transaction keeps the snapshot of its first query. If this query ran in the handler's transaction, the handler would not see the changes that were committed between this query and the call of the handler.
+    // Check the record's row in inbox_parked in a separate transaction. At an isolation level such
+    // as REPEATABLE READ, a transaction keeps the snapshot of its first query. If this query ran in
+    // the handler's transaction, the handler would not see the changes that were committed between
+    // this query and the call of the handler.
     if (database.query(tables -> lockIfNext(tables, record)).isEmpty()) {
       return Outcome.SKIPPED;
     }
@@ -162,7 +165,8 @@ public final class Redrive {
 
   /**
    * Locks the record's row in {@code inbox_parked}, and returns the row's position. The result is
-   * empty if the record has no row, or if {@link KeyPolicy#WAIT} makes the record wait for an earlier dead letter with the same key.
+   * empty if the record has no row, or if {@link KeyPolicy#WAIT} makes the record wait for an
+   * earlier dead letter with the same key.
    */
   private Optional<RecordPosition> lockIfNext(Tables tables, Received record) throws SQLException {
     Optional<RecordPosition> row = tables.parked().lock(record);

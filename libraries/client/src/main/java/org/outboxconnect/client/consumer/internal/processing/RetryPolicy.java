@@ -80,7 +80,11 @@ record RetryPolicy(int maxAttempts, Backoff backoff) {
    * Whether a failure is a <i>break</i>: the connection broke while the handler was running, or the
    * handler exceeded a limit of its database session, such as the number of locks.
    *
-   * <p>Either a database outage or the handler itself can cause a break. An outage causes a break when it begins. While the outage lasts, each retry fails before the handler gets a connection, and such a failure is not a break. Only the handler can therefore cause many breaks in a row. For this reason, the first {@link #MAX_BREAKS} breaks are treated as transient, and further breaks count as attempts.
+   * <p>Either a database outage or the handler itself can cause a break. An outage causes a break
+   * when it begins. While the outage lasts, each retry fails before the handler gets a connection,
+   * and such a failure is not a break. Only the handler can therefore cause many breaks in a row.
+   * For this reason, the first {@link #MAX_BREAKS} breaks are treated as transient, and further
+   * breaks count as attempts.
    */
   private static boolean isBreak(Exception failure) {
     return failure instanceof HandlerFailure handler

@@ -27,7 +27,8 @@ public final class Tracing {
   private final Supplier<OpenTelemetry> source;
 
   /**
-   * Creates an instance that asks {@code source} for the {@link OpenTelemetry} once in each transaction.
+   * Creates an instance that asks {@code source} for the {@link OpenTelemetry} once in each
+   * transaction.
    */
   public Tracing(Supplier<OpenTelemetry> source) {
     this.source = source;

@@ -3,12 +3,13 @@ package org.outboxconnect.client.consumer.internal.processing;
 import java.time.Duration;
 
 /**
- * Chooses how many records a consumer processes in one transaction, so that the transaction's calls of the application's handler take about 100 ms in total. A
- * longer transaction would hold the handler's locks for longer, and could deadlock with other
- * consumers.
+ * Chooses how many records a consumer processes in one transaction, so that the transaction's calls
+ * of the application's handler take about 100 ms in total. A longer transaction would hold the
+ * handler's locks for longer, and could deadlock with other consumers.
  *
  * <p>The handler is not called for duplicates, or for records that the application's filter
- * rejects. So a transaction can have more records than handler calls, and this class plans both numbers for the next transaction. Not thread-safe.
+ * rejects. So a transaction can have more records than handler calls, and this class plans both
+ * numbers for the next transaction. Not thread-safe.
  */
 final class TransactionSize {
 
@@ -34,7 +35,10 @@ final class TransactionSize {
   }
 
   /**
-   * Whether the current transaction may go on to call the handler. Each new record needs one call. A record is new unless it is a duplicate or the filter has rejected it. If the number of new records exceeds {@link #TOLERANCE} times the planned number of calls, this method reduces the size of the next transaction and returns false. The caller then rolls back.
+   * Whether the current transaction may go on to call the handler. Each new record needs one call.
+   * A record is new unless it is a duplicate or the filter has rejected it. If the number of new
+   * records exceeds {@link #TOLERANCE} times the planned number of calls, this method reduces the
+   * size of the next transaction and returns false. The caller then rolls back.
    */
   boolean allows(int transactionRecords, int newRecords) {
     if (newRecords <= TOLERANCE * calls) {

@@ -16,7 +16,9 @@ import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
 
 /**
- * Processes an inbox consumer's batches on a separate thread, one batch at a time. A {@link Batch} holds the records of one poll of Kafka. The worker's thread does the work in the database. Another thread polls Kafka, and calls the methods of this class.
+ * Processes an inbox consumer's batches on a separate thread, one batch at a time. A {@link Batch}
+ * holds the records of one poll of Kafka. The worker's thread does the work in the database.
+ * Another thread polls Kafka, and calls the methods of this class.
  *
  * <p>Normally, the worker's thread calls the application's handler itself. If the records of
  * different keys are processed in parallel, the threads of a pool call the handler instead. Each of
@@ -66,10 +68,16 @@ public final class Worker implements AutoCloseable {
   }
 
   /**
-   * Prepares to give up these partitions. From this call on, the worker does not start to process any more of their records.
- *
- * <p>With parallel processing, a record can still be in progress after its batch has ended. If that may be the case, this method returns an extra batch without records, for which the caller can wait. The extra batch ends when no record of these partitions is in progress any more, and then holds the partitions' final offsets.
- * @param patience how long the extra batch waits for the records in progress. After that time, the batch ends even if those records are unfinished
+   * Prepares to give up these partitions. From this call on, the worker does not start to process
+   * any more of their records.
+   *
+   * <p>With parallel processing, a record can still be in progress after its batch has ended. If
+   * that may be the case, this method returns an extra batch without records, for which the caller
+   * can wait. The extra batch ends when no record of these partitions is in progress any more, and
+   * then holds the partitions' final offsets.
+   *
+   * @param patience how long the extra batch waits for the records in progress. After that time,
+   *     the batch ends even if those records are unfinished
    */
   public Optional<Batch> handOver(Collection<TopicPartition> partitions, Duration patience) {
     long deadline = System.nanoTime() + patience.toNanos();
@@ -172,14 +180,17 @@ public final class Worker implements AutoCloseable {
   }
 
   /**
-   * The longest time for which the next poll may block; empty if the worker sets no limit. The worker sets a limit only while it is still processing records of earlier batches.
+   * The longest time for which the next poll may block; empty if the worker sets no limit. The
+   * worker sets a limit only while it is still processing records of earlier batches.
    */
   public Optional<Duration> patience() {
     return processor.patience();
   }
 
   /**
-   * Passes a partition's end offset to {@link Outages}. A partition has an <i>outage</i> while its handler fails because a service is down. The end offset shows which records were already in the partition during the outage, and so were delayed by it.
+   * Passes a partition's end offset to {@link Outages}. A partition has an <i>outage</i> while its
+   * handler fails because a service is down. The end offset shows which records were already in the
+   * partition during the outage, and so were delayed by it.
    */
   public void noteLogEnd(TopicPartition partition, LongSupplier end) {
     shared.outages().noteLogEnd(partition, end);
@@ -194,7 +205,9 @@ public final class Worker implements AutoCloseable {
   }
 
   /**
-   * The names of the partitions that are still waiting for a service to come back. These are the {@link #partitionsWithOutage} whose outage has not yet lasted for the consumer's {@code maxWait}. Any thread may call this.
+   * The names of the partitions that are still waiting for a service to come back. These are the
+   * {@link #partitionsWithOutage} whose outage has not yet lasted for the consumer's {@code
+   * maxWait}. Any thread may call this.
    */
   public Set<String> waitingPartitions() {
     return shared.outages().waiting();

@@ -4,10 +4,13 @@ import java.util.OptionalLong;
 
 /**
  * A consumer group's offsets in a partition whose log runs from {@code start} to {@code end}. They
- * are used to decide whether old inbox rows can be pruned safely. If the group read a record again after the record's inbox row had been pruned, the consumer would apply the record twice.
+ * are used to decide whether old inbox rows can be pruned safely. If the group read a record again
+ * after the record's inbox row had been pruned, the consumer would apply the record twice.
  *
  * <p>The rows that are to be pruned were all written before a certain time. A record is
- * <em>young</em> if it was appended to the log after that time. A record's inbox row is written only after the record was appended, so the row of a young record is not among the rows to be pruned. The group can therefore safely read young records.
+ * <em>young</em> if it was appended to the log after that time. A record's inbox row is written
+ * only after the record was appended, so the row of a young record is not among the rows to be
+ * pruned. The group can therefore safely read young records.
  *
  * @param firstYoung the offset of the first young record; empty if there is none
  */

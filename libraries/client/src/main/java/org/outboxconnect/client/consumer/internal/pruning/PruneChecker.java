@@ -71,7 +71,13 @@ public record PruneChecker(Map<String, ?> kafka, List<InboxSource> sources, Prun
       List<PartitionOffsets> partitions = List.of();
       Optional<Duration> ahead = settings.ahead();
       if (ahead.isPresent() && !terms.covers(settings.life())) {
-        // A record of this topic can outlive its inbox row. Pruning is then safe only if the group has committed every record that may have been appended before the cutoff, so read the group's offsets. A record's timestamp does not show exactly when the record was appended. The topic accepts a timestamp that is up to "ahead" in the future. Clocks can also be skewed, which the pruner's safety margin allows for. So youngFrom is the cutoff plus "ahead" plus that margin. A record with that timestamp or a later one was certainly appended after the cutoff, so its inbox row is not pruned.
+        // A record of this topic can outlive its inbox row. Pruning is then safe only if the group
+        // has committed every record that may have been appended before the cutoff, so read the
+        // group's offsets. A record's timestamp does not show exactly when the record was appended.
+        // The topic accepts a timestamp that is up to "ahead" in the future. Clocks can also be
+        // skewed, which the pruner's safety margin allows for. So youngFrom is the cutoff plus
+        // "ahead" plus that margin. A record with that timestamp or a later one was certainly
+        // appended after the cutoff, so its inbox row is not pruned.
         Instant youngFrom = cutoff.plus(ahead.get()).plus(terms.margin());
         partitions = facts.partitions(source.group(), topic, youngFrom);
       }

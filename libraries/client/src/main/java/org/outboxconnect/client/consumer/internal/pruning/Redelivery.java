@@ -13,16 +13,27 @@ import org.outboxconnect.client.consumer.PruneReason.Kind;
  * Decides whether Kafka could redeliver a message after its inbox row has been pruned. The consumer
  * would not recognize such a message as a duplicate.
  *
- * <p>The pruner keeps inbox rows for the duration {@code keep}. The <em>margin</em> is extra time that the pruner allows for safety. A record's {@link TopicSettings#life life} is the longest time for which it can
- * stay in the topic. A record's inbox row is always written after the record was appended to the
- * topic. So if {@code keep} is at least the life plus the margin, Kafka has deleted the record
- * before its row is pruned. The consumer group's offsets then do not matter.
+ * <p>The pruner keeps inbox rows for the duration {@code keep}. The <em>margin</em> is extra time
+ * that the pruner allows for safety. A record's {@link TopicSettings#life life} is the longest time
+ * for which it can stay in the topic. A record's inbox row is always written after the record was
+ * appended to the topic. So if {@code keep} is at least the life plus the margin, Kafka has deleted
+ * the record before its row is pruned. The consumer group's offsets then do not matter.
  *
- * <p>If records can stay in the topic for longer, a redelivery depends on the group's committed offset. A record before that offset is redelivered only if the group's offsets are reset or expire. A record at or after that offset will certainly be delivered, although a consumer may already have handled it and then crashed before committing the offset. So the inbox row of an uncommitted record must not be pruned.
+ * <p>If records can stay in the topic for longer, a redelivery depends on the group's committed
+ * offset. A record before that offset is redelivered only if the group's offsets are reset or
+ * expire. A record at or after that offset will certainly be delivered, although a consumer may
+ * already have handled it and then crashed before committing the offset. So the inbox row of an
+ * uncommitted record must not be pruned.
  *
- * <p>The pruner deletes the inbox rows from before a time called the <em>cutoff</em>. The records of those rows were appended before the cutoff too. Pruning is therefore safe only if the group has committed every record that may have been appended before the cutoff.
+ * <p>The pruner deletes the inbox rows from before a time called the <em>cutoff</em>. The records
+ * of those rows were appended before the cutoff too. Pruning is therefore safe only if the group
+ * has committed every record that may have been appended before the cutoff.
  *
- * <p>The pruner has to infer the time of the append from a record's timestamp, which can be later than the append by up to {@code message.timestamp.after.max.ms}. A record is called <em>young</em> if its timestamp is at least the cutoff plus that setting plus the margin. A young record was certainly appended after the cutoff, and so were all later records of its partition. So the group must have committed all records before the first young record.
+ * <p>The pruner has to infer the time of the append from a record's timestamp, which can be later
+ * than the append by up to {@code message.timestamp.after.max.ms}. A record is called
+ * <em>young</em> if its timestamp is at least the cutoff plus that setting plus the margin. A young
+ * record was certainly appended after the cutoff, and so were all later records of its partition.
+ * So the group must have committed all records before the first young record.
  */
 final class Redelivery {
 

@@ -24,7 +24,10 @@ import org.outboxconnect.client.consumer.internal.Received;
  * Gives access to the table {@code inbox_parked}, which lists the unresolved dead letters. Each row
  * has the position of its record in the source topic, and the record's key.
  *
- * <p>The key matters with {@link KeyPolicy#WAIT}. With that policy, a record has to wait while an earlier record with the same key is a dead letter. To find out whether a record has to wait, the consumer looks up the <i>first dead letters</i> of the record's key. These are the key's rows with the lowest offset, one for each partition in which the key has rows.
+ * <p>The key matters with {@link KeyPolicy#WAIT}. With that policy, a record has to wait while an
+ * earlier record with the same key is a dead letter. To find out whether a record has to wait, the
+ * consumer looks up the <i>first dead letters</i> of the record's key. These are the key's rows
+ * with the lowest offset, one for each partition in which the key has rows.
  */
 public abstract class ParkedTable {
 
@@ -35,7 +38,8 @@ public abstract class ParkedTable {
   }
 
   /**
-   * A row of the table. The lookup of a key's first dead letters reads only {@code position} and {@code key}. In the rows from that lookup, and only in those, {@code reason} is null.
+   * A row of the table. The lookup of a key's first dead letters reads only {@code position} and
+   * {@code key}. In the rows from that lookup, and only in those, {@code reason} is null.
    */
   record Row(
       RecordPosition position,
@@ -46,7 +50,8 @@ public abstract class ParkedTable {
       int attempts) {}
 
   /**
-   * Returns all rows in the offset ranges. For each record in {@code ofKeys}, the result also contains the first dead letters of the record's key.
+   * Returns all rows in the offset ranges. For each record in {@code ofKeys}, the result also
+   * contains the first dead letters of the record's key.
    */
   abstract List<Row> rows(List<Received> ofKeys, Map<TopicPartition, Range> ranges)
       throws SQLException;
@@ -55,15 +60,19 @@ public abstract class ParkedTable {
    * Moves the rows of a deleted topic to negative offsets. A topic that is recreated with the same
    * name reuses the offsets, so the old rows would otherwise collide with the new topic's records.
    *
-   * <p>{@code stale} is the position of a row that is known to belong to the deleted topic. This method moves that row. It also moves each row of the same partition that has a higher offset, or that was dead-lettered no later than the stale row.
+   * <p>{@code stale} is the position of a row that is known to belong to the deleted topic. This
+   * method moves that row. It also moves each row of the same partition that has a higher offset,
+   * or that was dead-lettered no later than the stale row.
    */
   abstract void move(RecordPosition stale) throws SQLException;
 
   /**
    * Finds out which of these records are already dead letters, and which of their keys have a dead
    * letter.
- *
- * <p>A row can have the same offset as one of the records, but a different key or message ID. The topic must then have been deleted and recreated since the row was written. This method calls {@link #move} to give the row a negative offset, and searches again.
+   *
+   * <p>A row can have the same offset as one of the records, but a different key or message ID. The
+   * topic must then have been deleted and recreated since the row was written. This method calls
+   * {@link #move} to give the row a negative offset, and searches again.
    */
   public ParkedRecords find(List<Received> records, Map<TopicPartition, Range> ranges)
       throws SQLException {
@@ -81,7 +90,9 @@ public abstract class ParkedTable {
                 || Objects.equals(record.formerMessageId(), row.messageId))) {
           DeadLetterReason reason = DeadLetterReason.valueOf(row.reason.toUpperCase(Locale.ROOT));
           parked.addRedelivered(
-              // An unreadable record has no ID that could be compared with the row's, so the row may belong to another record. In that case, take the dead letter's reason from the record instead of the row.
+              // An unreadable record has no ID that could be compared with the row's, so the row
+              // may belong to another record. In that case, take the dead letter's reason from the
+              // record instead of the row.
               record instanceof Received.Unreadable
                   ? DeadLetter.untried(record)
                   : new DeadLetter(record, reason, row.error, row.attempts));
@@ -104,7 +115,8 @@ public abstract class ParkedTable {
   public abstract Optional<RecordPosition> lock(Received record) throws SQLException;
 
   /**
-   * Whether another dead letter with the record's key precedes the record's own row. {@code row} is the position of that row.
+   * Whether another dead letter with the record's key precedes the record's own row. {@code row} is
+   * the position of that row.
    */
   public abstract boolean hasEarlier(Received record, RecordPosition row) throws SQLException;
 

@@ -93,7 +93,9 @@ final class PostgresParkedTable extends ParkedTable {
    * the offset.
    *
    * <p>Each time a topic is recreated, the rows of the deleted topic can be moved to a new range of
-   * negative offsets; see {@link MovedOffsets}. Such a range is called a generation. Because the record's row may have been moved, the statement looks for it both at the record's own offset and in every generation.
+   * negative offsets; see {@link MovedOffsets}. Such a range is called a generation. Because the
+   * record's row may have been moved, the statement looks for it both at the record's own offset
+   * and in every generation.
    */
   private static final String LOCK =
       """
@@ -115,7 +117,10 @@ final class PostgresParkedTable extends ParkedTable {
 
   /**
    * Finds out whether a given row is preceded by another dead letter of the same key. Within the
-   * row's partition, the query compares offsets. If partitions have been added to the topic, the key can also have rows in another partition, whose offsets are not comparable. Between partitions, the query therefore compares times. For each partition, it uses the time at which the key's first row there was dead-lettered.
+   * row's partition, the query compares offsets. If partitions have been added to the topic, the
+   * key can also have rows in another partition, whose offsets are not comparable. Between
+   * partitions, the query therefore compares times. For each partition, it uses the time at which
+   * the key's first row there was dead-lettered.
    */
   private static final String EARLIER =
       WITH_FIRSTS

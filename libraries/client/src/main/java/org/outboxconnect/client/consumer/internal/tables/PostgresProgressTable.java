@@ -21,7 +21,11 @@ record PostgresProgressTable(PostgresSql sql, ConsumerRows rows) implements Prog
    * The mark is the batch's range of offsets in the partition. The column {@code finished_to} holds
    * the start of the range, and {@code started_to} holds its end.
    *
-   * <p>If the consumer crashes during a batch, the mark stays behind. A partition is <em>interrupted</em> if the new batch overlaps such a mark. If any partition is interrupted, the consumer processes the batch's records one at a time, and notes the current record in the table {@code inbox_attempt}. The batch then needs no mark. So this statement leaves the rows of the interrupted partitions unchanged, and stores an empty range for the other partitions.
+   * <p>If the consumer crashes during a batch, the mark stays behind. A partition is
+   * <em>interrupted</em> if the new batch overlaps such a mark. If any partition is interrupted,
+   * the consumer processes the batch's records one at a time, and notes the current record in the
+   * table {@code inbox_attempt}. The batch then needs no mark. So this statement leaves the rows of
+   * the interrupted partitions unchanged, and stores an empty range for the other partitions.
    *
    * <p>The mark must survive a crash of the consumer's process, but need not survive a crash of the
    * database server, so the commit is asynchronous.
@@ -48,7 +52,11 @@ record PostgresProgressTable(PostgresSql sql, ConsumerRows rows) implements Prog
         EXISTS (SELECT FROM inbox_parked)
       FROM previous""";
 
-  // Advances finished_to, the offset up to which a partition's records are finished. The statement also makes the commit wait for a WAL flush, by turning synchronous_commit on if it is off. Even with that setting, PostgreSQL waits only if the transaction has written something. A batch of duplicates writes no inbox rows, but its commit still waits, because this UPDATE writes the partition's row even if the values do not change.
+  // Advances finished_to, the offset up to which a partition's records are finished. The statement
+  // also makes the commit wait for a WAL flush, by turning synchronous_commit on if it is off. Even
+  // with that setting, PostgreSQL waits only if the transaction has written something. A batch of
+  // duplicates writes no inbox rows, but its commit still waits, because this UPDATE writes the
+  // partition's row even if the values do not change.
   private static final String FINISH =
       """
       UPDATE inbox_progress AS known
@@ -82,7 +90,12 @@ record PostgresProgressTable(PostgresSql sql, ConsumerRows rows) implements Prog
       "SELECT 1 FROM inbox_progress WHERE consumer = ? AND topic <> ? AND partition = ? AND finished_to >= ?";
 
   // Checks whether the current transaction runs in the consumer's own database. A multi-tenant
-  // application can direct the transaction to a tenant's database instead. Only the consumer's own database has a row for the partition that this consumer instance has written, so the query looks for such a row. If there is none, the caller stores its progress in a separate transaction. At the isolation level SERIALIZABLE, reading the table would make the transactions of all partitions conflict. At that level, the query therefore skips the table and returns no row.
+  // application can direct the transaction to a tenant's database instead. Only the consumer's own
+  // database has a row for the partition that this consumer instance has written, so the query
+  // looks for such a row. If there is none, the caller stores its progress in a separate
+  // transaction. At the isolation level SERIALIZABLE, reading the table would make the transactions
+  // of all partitions conflict. At that level, the query therefore skips the table and returns no
+  // row.
   private static final String OWN =
       "SELECT 1 FROM inbox_progress WHERE consumer = ? AND topic = ? AND partition = ? AND run BETWEEN ?::uuid AND ?::uuid AND current_setting('transaction_isolation') <> 'serializable'";
 

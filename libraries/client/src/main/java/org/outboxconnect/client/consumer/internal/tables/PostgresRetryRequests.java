@@ -33,13 +33,15 @@ record PostgresRetryRequests(PostgresSql sql, ConsumerRows rows) implements Retr
               .formatted(MovedOffsets.GENERATION);
 
   /**
-   * Requests a retry of the dead letters that wait behind a claimed row. A record <em>waits</em> if it became a dead letter only because an earlier record of its key is one. The statement requests only the rows of the same key that have a higher offset than the claimed row.
+   * Requests a retry of the dead letters that wait behind a claimed row. A record <em>waits</em> if
+   * it became a dead letter only because an earlier record of its key is one. The statement
+   * requests only the rows of the same key that have a higher offset than the claimed row.
    *
-   * <p>Requesting the key's rows at lower offsets too could cause an endless loop. Suppose that a key has more
-   * rows than one redrive can claim, and that its records keep failing. The first redrive tries the
-   * early rows, which remain dead letters. The second redrive claims the remaining rows, and would
-   * request the early rows again. Each further redrive would likewise request the rows that the
-   * previous one had just tried.
+   * <p>Requesting the key's rows at lower offsets too could cause an endless loop. Suppose that a
+   * key has more rows than one redrive can claim, and that its records keep failing. The first
+   * redrive tries the early rows, which remain dead letters. The second redrive claims the
+   * remaining rows, and would request the early rows again. Each further redrive would likewise
+   * request the rows that the previous one had just tried.
    */
   private static final String REQUEST_WAITING =
       """

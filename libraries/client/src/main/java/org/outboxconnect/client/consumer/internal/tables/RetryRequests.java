@@ -20,7 +20,10 @@ public interface RetryRequests {
   int MAX_CLAIMED = 10_000;
 
   /**
-   * Claims the dead letters of these partitions for which a retry has been requested, and returns them. The caller must commit the claim before it processes the records. Otherwise, a record that crashes the process would still be marked as requested, and would be retried after every restart.
+   * Claims the dead letters of these partitions for which a retry has been requested, and returns
+   * them. The caller must commit the claim before it processes the records. Otherwise, a record
+   * that crashes the process would still be marked as requested, and would be retried after every
+   * restart.
    *
    * <p>By default, while a key has a dead letter, the consumer dead-letters the key's later records
    * too, to preserve their order. This method also claims those later records. Suppose that an
@@ -28,7 +31,8 @@ public interface RetryRequests {
    * arrives, and is dead-lettered behind A. If only A were claimed, B would remain a dead letter,
    * and so every new record of the key would still be dead-lettered.
    *
-   * @param all whether to first request a retry of all dead letters that could succeed. A scheduled redrive passes true
+   * @param all whether to first request a retry of all dead letters that could succeed. A scheduled
+   *     redrive passes true
    */
   Set<Identity> claim(Collection<TopicPartition> partitions, boolean all) throws SQLException;
 

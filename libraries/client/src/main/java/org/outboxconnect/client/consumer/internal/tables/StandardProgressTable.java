@@ -31,9 +31,14 @@ record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTabl
   private record Row(TopicPartition partition, Range unfinished, UUID run) {}
 
   /**
-   * Marks the batch as in flight unless a partition is interrupted, and returns the previous state of each partition.
- *
- * <p>A partition is <i>interrupted</i> if a crashed process has left some of its records in flight, and the batch contains any of those records. The consumer processes such a batch one record at a time, and uses the table {@code inbox_attempt} to track which record is in flight. This method therefore marks no records of such a batch. It leaves the rows of the interrupted partitions unchanged, and stores an empty range for the other partitions.
+   * Marks the batch as in flight unless a partition is interrupted, and returns the previous state
+   * of each partition.
+   *
+   * <p>A partition is <i>interrupted</i> if a crashed process has left some of its records in
+   * flight, and the batch contains any of those records. The consumer processes such a batch one
+   * record at a time, and uses the table {@code inbox_attempt} to track which record is in flight.
+   * This method therefore marks no records of such a batch. It leaves the rows of the interrupted
+   * partitions unchanged, and stores an empty range for the other partitions.
    */
   @Override
   public List<Progress> begin(Map<TopicPartition, Range> ranges, List<Received> records)
@@ -118,7 +123,11 @@ record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTabl
               + " THEN "
               + ends.get(partition)
               + " ELSE %1$s END";
-      // The checkpoint is an offset that the column finished_to is known to have reached, so the partition's row should match the WHERE clause. If no row matches, the database has lost committed transactions, for example in a restore. However, some drivers also return an update count of 0 for a matching row that already had the new values. So after a count of 0, a SELECT checks whether a matching row exists.
+      // The checkpoint is an offset that the column finished_to is known to have reached, so the
+      // partition's row should match the WHERE clause. If no row matches, the database has lost
+      // committed transactions, for example in a restore. However, some drivers also return an
+      // update count of 0 for a matching row that already had the new values. So after a count of
+      // 0, a SELECT checks whether a matching row exists.
       if (sql.update(
                   "UPDATE %s SET %s, %s%s"
                       .formatted(

@@ -108,7 +108,8 @@ record StandardRetryRequests(Sql sql, ConsumerRows rows) implements RetryRequest
   @Override
   public void finish(Collection<TopicPartition> partitions) throws SQLException {
     // Run the UPDATE only if a row is marked as running, which is rare. An UPDATE that finds no row
-    // makes MySQL's InnoDB take gap locks in the index, and those locks can block other transactions' inserts.
+    // makes MySQL's InnoDB take gap locks in the index, and those locks can block other
+    // transactions' inserts.
     if (running(partitions) > 0) {
       change(partitions, "retry = 'running'", null);
     }

@@ -23,8 +23,9 @@ import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
 
 /**
- * A client for the REST API of one Kafka Connect cluster. It sends each request to the worker that answered last. If that worker is unreachable or reports a server error, the client fails over to the next one. Not
- * thread-safe.
+ * A client for the REST API of one Kafka Connect cluster. It sends each request to the worker that
+ * answered last. If that worker is unreachable or reports a server error, the client fails over to
+ * the next one. Not thread-safe.
  *
  * <p>The client does not follow redirects, so that a response cannot make it send the password to
  * another host. It does not need redirects, because workers forward requests among themselves.
@@ -39,7 +40,8 @@ public final class RestClient {
   private static final long MAX_POLL_BYTES = 4L << 20;
 
   /**
-   * The maximum size of a response to a request from a command-line tool. This limit is higher than the limit for polls, because such a tool runs with the JVM's default heap size.
+   * The maximum size of a response to a request from a command-line tool. This limit is higher than
+   * the limit for polls, because such a tool runs with the JVM's default heap size.
    */
   private static final long MAX_COMMAND_BYTES = 256L << 20;
 
@@ -79,7 +81,9 @@ public final class RestClient {
   }
 
   /**
-   * Sends one request to one worker, and returns its response whatever the status. Unlike {@link #get} and {@link #post}, this method does not try another worker after a failure. The request may change something, and the first worker may already have carried it out.
+   * Sends one request to one worker, and returns its response whatever the status. Unlike {@link
+   * #get} and {@link #post}, this method does not try another worker after a failure. The request
+   * may change something, and the first worker may already have carried it out.
    *
    * @param json the request's body; null for none
    */
@@ -131,7 +135,8 @@ public final class RestClient {
   }
 
   /**
-   * The URL of the worker that answered last. It contains no user name or password, because a configured worker URL is not allowed to contain them.
+   * The URL of the worker that answered last. It contains no user name or password, because a
+   * configured worker URL is not allowed to contain them.
    */
   public String url() {
     return workers.get(preferred).toString().replaceFirst("/+$", "");

@@ -47,7 +47,9 @@ public record ConnectorModel(Map<String, String> settings) {
   }
 
   /**
-   * Whether a setting could have the given value on the worker. That is the case if the text {@code setting} equals {@code value}, or if it refers to a config provider, which could supply any value.
+   * Whether a setting could have the given value on the worker. That is the case if the text {@code
+   * setting} equals {@code value}, or if it refers to a config provider, which could supply any
+   * value.
    */
   public static boolean mayEqual(String setting, String value) {
     return setting.equals(value) || isReference(setting);
@@ -158,7 +160,9 @@ public record ConnectorModel(Map<String, String> settings) {
   }
 
   /**
-   * Returns the converter settings that should name {@code OutboxConverter}, but do not. A connector with {@link #explicitTopics} needs that converter as both {@code key.converter} and {@code value.converter}.
+   * Returns the converter settings that should name {@code OutboxConverter}, but do not. A
+   * connector with {@link #explicitTopics} needs that converter as both {@code key.converter} and
+   * {@code value.converter}.
    */
   public List<String> missingConverters() {
     return Stream.of("key.converter", "value.converter")
@@ -198,7 +202,10 @@ public record ConnectorModel(Map<String, String> settings) {
   }
 
   /**
-   * Returns the full key of a validation setting, such as {@code explicit.topics}. Such settings exist both on the polling connector and on {@code OutboxGuard}, the SMT that validates events. If this connector has that SMT, the key is {@code transforms.<alias>.<name>}. Otherwise the key is the name itself.
+   * Returns the full key of a validation setting, such as {@code explicit.topics}. Such settings
+   * exist both on the polling connector and on {@code OutboxGuard}, the SMT that validates events.
+   * If this connector has that SMT, the key is {@code transforms.<alias>.<name>}. Otherwise the key
+   * is the name itself.
    */
   public String ruleKey(String name) {
     return transform("OutboxGuard").map(guard -> guard.key(name)).orElse(name);
@@ -253,7 +260,9 @@ public record ConnectorModel(Map<String, String> settings) {
   }
 
   /**
-   * Returns the reason why this connector cannot use {@code on.violation=park}, worded as a clause for an error message. The result is empty if the connector can use that policy. This method is meant only for a connector that reads a slot.
+   * Returns the reason why this connector cannot use {@code on.violation=park}, worded as a clause
+   * for an error message. The result is empty if the connector can use that policy. This method is
+   * meant only for a connector that reads a slot.
    */
   public Optional<String> parkingObstacle() {
     return new Routing(this).parkingObstacle();
@@ -294,11 +303,16 @@ public record ConnectorModel(Map<String, String> settings) {
   }
 
   /**
-   * Finds the Debezium setting that filters out the given schema, table or message prefix. The result is the setting's key, such as {@code table.include.list} or {@code table.exclude.list}, and is empty if the name is not filtered out. If an include list is set, the exclude list is ignored.
- *
- * <p>The result is also empty if the list cannot be evaluated. Either the list refers to a config provider, which only the worker can resolve, or it has an invalid pattern, which Debezium rejects.
- *
- * @param level the kind of name: {@code schema}, {@code table} or {@code message.prefix}
+   * Finds the Debezium setting that filters out the given schema, table or message prefix. The
+   * result is the setting's key, such as {@code table.include.list} or {@code table.exclude.list},
+   * and is empty if the name is not filtered out. If an include list is set, the exclude list is
+   * ignored.
+   *
+   * <p>The result is also empty if the list cannot be evaluated. Either the list refers to a config
+   * provider, which only the worker can resolve, or it has an invalid pattern, which Debezium
+   * rejects.
+   *
+   * @param level the kind of name: {@code schema}, {@code table} or {@code message.prefix}
    */
   public Optional<String> filterExcluding(String level, String name) {
     boolean includes = !setting(level + ".include.list", "").isEmpty();
@@ -323,13 +337,15 @@ public record ConnectorModel(Map<String, String> settings) {
   }
 
   /**
-   * Whether the connector would resume from the stored offset that {@code server} identifies. Connect
-   * stores each offset under the connector's {@code topic.prefix}, and keeps the old offsets if
-   * that setting changes. The connector uses only the offset of its current prefix.
+   * Whether the connector would resume from the stored offset that {@code server} identifies.
+   * Connect stores each offset under the connector's {@code topic.prefix}, and keeps the old
+   * offsets if that setting changes. The connector uses only the offset of its current prefix.
    *
    * @param server the value of {@code server} in the offset's source partition, which is the {@code
    *     topic.prefix} under which the offset was stored
-   * @param offsets how many offsets Connect has stored for the connector. This number matters only if the current {@code topic.prefix} is unknown. The method then returns true if exactly one offset is stored.
+   * @param offsets how many offsets Connect has stored for the connector. This number matters only
+   *     if the current {@code topic.prefix} is unknown. The method then returns true if exactly one
+   *     offset is stored.
    */
   public boolean resumesFrom(@Nullable String server, int offsets) {
     String prefix = setting("topic.prefix", "");

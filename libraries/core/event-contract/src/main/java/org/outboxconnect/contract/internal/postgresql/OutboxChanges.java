@@ -26,7 +26,8 @@ public final class OutboxChanges {
   private static final int MAX_PREFIX = 200;
 
   /**
-   * The query that recognizes tables which have the columns of an event, but are not outboxes. It returns true for two kinds of table:
+   * The query that recognizes tables which have the columns of an event, but are not outboxes. It
+   * returns true for two kinds of table:
    *
    * <ul>
    *   <li>An adopted table, which is an application's own table with a trigger that forwards each
@@ -35,7 +36,10 @@ public final class OutboxChanges {
    *       {@code position}, which an outbox has.
    * </ul>
    *
-   * <p>An outbox's changes can lack {@code position} too, if the publication has a column list that omits this column. The missing column therefore identifies an archive only if the publication cannot have column lists. That is true only of a publication {@code FOR ALL TABLES}, so the query recognizes an archive only in such a publication.
+   * <p>An outbox's changes can lack {@code position} too, if the publication has a column list that
+   * omits this column. The missing column therefore identifies an archive only if the publication
+   * cannot have column lists. That is true only of a publication {@code FOR ALL TABLES}, so the
+   * query recognizes an archive only in such a publication.
    */
   private static final String ADOPTED =
       """
@@ -48,7 +52,9 @@ public final class OutboxChanges {
   private OutboxChanges() {}
 
   /**
-   * Whether a table may be an outbox although {@code outbox_registry} does not list it. The slot can deliver events from such a table, because the slot can still hold the rows of an outbox that has since been renamed, replaced or dropped.
+   * Whether a table may be an outbox although {@code outbox_registry} does not list it. The slot
+   * can deliver events from such a table, because the slot can still hold the rows of an outbox
+   * that has since been renamed, replaced or dropped.
    */
   public static boolean mayBeOutbox(
       Connection database,

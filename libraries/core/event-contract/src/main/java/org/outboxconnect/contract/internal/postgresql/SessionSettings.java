@@ -88,7 +88,10 @@ public final class SessionSettings {
   }
 
   /**
-   * Applies the settings, except those that were already passed as startup options of the connection. If the connection goes through a connection pooler, this method does nothing. The reason is that the settings would stay in the server session, and the pooler may next give that session to an application.
+   * Applies the settings, except those that were already passed as startup options of the
+   * connection. If the connection goes through a connection pooler, this method does nothing. The
+   * reason is that the settings would stay in the server session, and the pooler may next give that
+   * session to an application.
    *
    * @param announcedPid the process ID that the driver received at login. A pooler invents this ID,
    *     so a mismatch with the backend's real ID reveals the pooler

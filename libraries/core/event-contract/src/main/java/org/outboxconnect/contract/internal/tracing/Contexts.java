@@ -11,7 +11,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts between record headers and OpenTelemetry's contexts. A JVM can have two copies of OpenTelemetry's API: one in the application, and one in OpenTelemetry's Java agent. An instance of this class calls one of them by reflection, through an {@link ApiCopy}. The methods throw {@link IllegalStateException} if the API fails. Thread-safe.
+ * Converts between record headers and OpenTelemetry's contexts. A JVM can have two copies of
+ * OpenTelemetry's API: one in the application, and one in OpenTelemetry's Java agent. An instance
+ * of this class calls one of them by reflection, through an {@link ApiCopy}. The methods throw
+ * {@link IllegalStateException} if the API fails. Thread-safe.
  */
 public final class Contexts {
 

@@ -9,7 +9,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 
 /**
- * Gives access to OpenTelemetry's Java agent. An application that runs with the agent may have no tracing library on its class path. The current trace context is then available only through the agent's own copy of the OpenTelemetry API, which this class calls by reflection. Thread-safe.
+ * Gives access to OpenTelemetry's Java agent. An application that runs with the agent may have no
+ * tracing library on its class path. The current trace context is then available only through the
+ * agent's own copy of the OpenTelemetry API, which this class calls by reflection. Thread-safe.
  */
 public final class JavaAgent {
 
@@ -37,8 +39,8 @@ public final class JavaAgent {
   }
 
   /**
-   * Opens a scope in which the agent starts no spans. Without such a scope, the agent would start a trace for
-   * each database statement that Outbox Connect runs in the background. Do not call the
+   * Opens a scope in which the agent starts no spans. Without such a scope, the agent would start a
+   * trace for each database statement that Outbox Connect runs in the background. Do not call the
    * application's code while the returned scope is open, because the spans of that code would be
    * lost.
    */

@@ -29,7 +29,8 @@ public final class ExistingTopics {
      * refuse the record, the result describes the reason. The result is null if Kafka may accept
      * the record.
      *
-     * @param value the record's value, as the text that the outbox's column {@code payload} holds for a value of the given format
+     * @param value the record's value, as the text that the outbox's column {@code payload} holds
+     *     for a value of the given format
      */
     default @Nullable Violation refusal(
         String topic, PayloadFormat format, String value, Envelope.@Nullable Original original) {

@@ -27,7 +27,9 @@ public final class RecordSize {
   private static final int LONGEST_CHARACTER = 3;
 
   /**
-   * An upper bound for the number of characters in the fixed-length parts of the headers that the relay itself adds. Those parts are the header names, such as {@code eventId}, and the value of the header {@code createdAt}.
+   * An upper bound for the number of characters in the fixed-length parts of the headers that the
+   * relay itself adds. Those parts are the header names, such as {@code eventId}, and the value of
+   * the header {@code createdAt}.
    */
   private static final int FIXED = 64;
 

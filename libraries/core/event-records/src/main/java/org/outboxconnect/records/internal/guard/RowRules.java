@@ -24,8 +24,9 @@ import org.outboxconnect.records.internal.row.Column;
 import org.outboxconnect.records.internal.row.OutboxRow;
 
 /**
- * The rules that an outbox row must satisfy so that Debezium's EventRouter, the converters, the producer and the broker accept it. An instance caches the topic names that have passed its checks; see {@link TopicNames} for
- * thread safety.
+ * The rules that an outbox row must satisfy so that Debezium's EventRouter, the converters, the
+ * producer and the broker accept it. An instance caches the topic names that have passed its
+ * checks; see {@link TopicNames} for thread safety.
  */
 public final class RowRules {
 
@@ -65,7 +66,8 @@ public final class RowRules {
   }
 
   /**
-   * Checks that the topic pattern gives a valid topic for each aggregate type that is listed in the setting {@code aggregate.types}.
+   * Checks that the topic pattern gives a valid topic for each aggregate type that is listed in the
+   * setting {@code aggregate.types}.
    *
    * @throws ConfigException if a listed type gives an unusable topic name, if the pattern is a
    *     constant name that is unusable, or if the topics of two listed types collide because Kafka
@@ -233,7 +235,9 @@ public final class RowRules {
    * Builds the message for an aggregate type that the setting {@code aggregate.types} does not
    * list. The message names the type's topic, because that topic may not have been created yet.
    *
-   * <p>If the type or its topic is too long to quote, the message gives only the type's length. Checking the topic alone would not be enough. If the topic pattern has no placeholder for the type, even a very long type gives a valid topic.
+   * <p>If the type or its topic is too long to quote, the message gives only the type's length.
+   * Checking the topic alone would not be enough. If the topic pattern has no placeholder for the
+   * type, even a very long type gives a valid topic.
    */
   private String unlisted(String type) {
     String topic = pattern.topicOf(type);

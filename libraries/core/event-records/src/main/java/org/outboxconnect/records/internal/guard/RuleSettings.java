@@ -23,13 +23,15 @@ import org.outboxconnect.records.internal.header.HeaderSelection;
 public final class RuleSettings {
 
   /**
-   * The lowest allowed value of {@code payload.max.bytes}, the size limit for records. The value is high enough for any quarantine record.
+   * The lowest allowed value of {@code payload.max.bytes}, the size limit for records. The value is
+   * high enough for any quarantine record.
    *
-   * <p>A quarantine record carries an invalid event to the quarantine topic. The record has twelve parts that describe the event, such as the row's columns and
-   * its table's name. Each part needs at most 150 bytes, because a longer part can be replaced by
-   * its length and hash. The twelve parts thus need at most 1,800 bytes. The record also contains
-   * the name of the broken rule, the reason, and topic names of up to 249 characters. Together,
-   * these take less than 1,500 further bytes.
+   * <p>A quarantine record carries an invalid event to the quarantine topic. The record has twelve
+   * parts that describe the event, such as the row's columns and its table's name. Each part needs
+   * at most 150 bytes, because a longer part can be replaced by its length and hash. The twelve
+   * parts thus need at most 1,800 bytes. The record also contains the name of the broken rule, the
+   * reason, and topic names of up to 249 characters. Together, these take less than 1,500 further
+   * bytes.
    */
   public static final int LEAST_BYTES = 4_096;
 
@@ -139,7 +141,8 @@ public final class RuleSettings {
   }
 
   /**
-   * Creates the rules from the plugin's settings. Each call returns a new instance, whose cache of topic names is empty.
+   * Creates the rules from the plugin's settings. Each call returns a new instance, whose cache of
+   * topic names is empty.
    *
    * @param quarantineTopic the quarantine topic, to which no event may be routed
    * @throws ConfigException if a type in {@code aggregate.types} does not give a usable topic name

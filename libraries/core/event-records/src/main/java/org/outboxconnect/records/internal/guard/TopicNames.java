@@ -13,8 +13,9 @@ import org.outboxconnect.contract.internal.Topics;
  *
  * <p>Accepted names are kept in a bounded cache. Once the cache is full, new names are checked but
  * not cached. A new name is compared with the cached names, and with the topics that {@link
- * ExistingTopics} lists. The cache has only the names that this task has accepted. So if {@link ExistingTopics} cannot list Kafka's topics, this class misses a collision with a topic that was created before the task started. Kafka then refuses the new
- * topic, which fails the task.
+ * ExistingTopics} lists. The cache has only the names that this task has accepted. So if {@link
+ * ExistingTopics} cannot list Kafka's topics, this class misses a collision with a topic that was
+ * created before the task started. Kafka then refuses the new topic, which fails the task.
  *
  * <p>Thread-safe, unless two colliding names are first seen at the same moment. That cannot happen
  * in a task, which has only one thread.
@@ -67,8 +68,9 @@ final class TopicNames {
   }
 
   /**
-   * Returns the topic in use whose name collides with the given name, or null if there is no collision. If the names collide, Kafka cannot create the given topic. This method can block, because it may
-   * ask Kafka for its topics.
+   * Returns the topic in use whose name collides with the given name, or null if there is no
+   * collision. If the names collide, Kafka cannot create the given topic. This method can block,
+   * because it may ask Kafka for its topics.
    */
   @Nullable String rivalOf(String topic) {
     String other = topicsByMetricName.get(Topics.metricName(topic));

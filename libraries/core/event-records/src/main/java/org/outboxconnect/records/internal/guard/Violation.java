@@ -5,14 +5,18 @@ package org.outboxconnect.records.internal.guard;
  *
  * @param rule the rule that the event breaks
  * @param reason how the event breaks the rule. The text does not quote the event's content.
- * @param topic the topic to which the event would have been sent. If no valid topic name can be derived for the event, the value comes from {@code OutboxRow.topic()}, and serves only for log and error messages.
+ * @param topic the topic to which the event would have been sent. If no valid topic name can be
+ *     derived for the event, the value comes from {@code OutboxRow.topic()}, and serves only for
+ *     log and error messages.
  * @param hint advice on how to fix the violation. The advice does not include the option of
  *     quarantining the event.
  */
 public record Violation(Rule rule, String reason, String topic, String hint) {
 
   /**
-   * The violation for a binary payload or a tombstone if the connector does not use {@code OutboxConverter}. The column {@code payload} stores such a value as encoded text. Any other converter would publish that text instead of the real value.
+   * The violation for a binary payload or a tombstone if the connector does not use {@code
+   * OutboxConverter}. The column {@code payload} stores such a value as encoded text. Any other
+   * converter would publish that text instead of the real value.
    */
   public static final Violation NOT_CARRIED =
       new Violation(

@@ -26,8 +26,9 @@ public final class CloudEvents {
   public static final String SOURCE = "ce_source";
 
   /**
-   * An upper bound for the fixed part of the CloudEvents headers, in bytes. The fixed part does not depend on the event. It consists of all header names, the value of {@code ce_source}, and constant values such as the specification's
-   * version.
+   * An upper bound for the fixed part of the CloudEvents headers, in bytes. The fixed part does not
+   * depend on the event. It consists of all header names, the value of {@code ce_source}, and
+   * constant values such as the specification's version.
    */
   public static final int FIXED_BYTES = 512;
 

@@ -24,7 +24,11 @@ public final class Envelopes {
 
   /**
    * Parses the text of the column {@code payload}, without decoding the record's value inside it.
-   * Returns null unless the column holds a well-formed envelope. <p>An outbox row states the format of its payload in the column {@code headers}. Pass that format as {@code marked}. Only a row that states {@link PayloadFormat#BYTES} can hold an envelope.
+   * Returns null unless the column holds a well-formed envelope.
+   *
+   * <p>An outbox row states the format of its payload in the column {@code headers}. Pass that
+   * format as {@code marked}. Only a row that states {@link PayloadFormat#BYTES} can hold an
+   * envelope.
    */
   public static @Nullable Envelope read(PayloadFormat marked, @Nullable String column) {
     try {
@@ -56,7 +60,10 @@ public final class Envelopes {
     String value = members.get("value");
     String json = members.get("json");
     if (topic == null || !Topics.isLegal(topic) || members.size() != 1) {
-      // The envelope is malformed if it has no legal topic, or has the wrong members. The code above has removed the topic and the original record's fields from the map, so only "value" or "json" may remain. An unknown member must not be ignored, because it may come from a later release.
+      // The envelope is malformed if it has no legal topic, or has the wrong members. The code
+      // above has removed the topic and the original record's fields from the map, so only "value"
+      // or "json" may remain. An unknown member must not be ignored, because it may come from a
+      // later release.
       return null;
     } else if (value != null) {
       PayloadFormat format = value.equals(NULL) ? PayloadFormat.TOMBSTONE : PayloadFormat.BYTES;

@@ -19,7 +19,9 @@ import org.outboxconnect.records.internal.row.OutboxRow;
  * The record headers that are derived from one outbox row. Each name occurs once, and all values
  * are text.
  *
- * <p>The row's column {@code headers} holds a JSON object. Most <i>members</i> of that object become headers. Some members, whose names start with {@code __outbox.}, instead carry information for the relay.
+ * <p>The row's column {@code headers} holds a JSON object. Most <i>members</i> of that object
+ * become headers. Some members, whose names start with {@code __outbox.}, instead carry information
+ * for the relay.
  */
 public final class HeaderSet {
 
@@ -27,7 +29,9 @@ public final class HeaderSet {
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSS'Z'");
 
   /**
-   * The member that keeps the ID which an event had in an adopted table, if that ID is not a UUID. An adopted table belongs to the application, and {@code outbox_adopt} has set it up to forward its inserts to the outbox.
+   * The member that keeps the ID which an event had in an adopted table, if that ID is not a UUID.
+   * An adopted table belongs to the application, and {@code outbox_adopt} has set it up to forward
+   * its inserts to the outbox.
    */
   private static final String ADOPTED_ID = "__outbox.id";
 
@@ -97,7 +101,8 @@ public final class HeaderSet {
 
   /**
    * Adds the header {@code content-type} of a binary payload, unless {@code headers.exclude} lists
-   * it. The header is added even if {@code headers.include} omits it. The user may have written that list for JSON events only, without expecting binary payloads.
+   * it. The header is added even if {@code headers.include} omits it. The user may have written
+   * that list for JSON events only, without expecting binary payloads.
    */
   private void keepContentTypeOfBytes() {
     if (format == PayloadFormat.BYTES
@@ -171,15 +176,17 @@ public final class HeaderSet {
   }
 
   /**
-   * The name of the W3C trace header that was dropped; null if none was dropped. A trace header is dropped if it is invalid, or if no part of it fits within its size limit. Dropping {@code traceparent} also drops {@code
-   * tracestate}.
+   * The name of the W3C trace header that was dropped; null if none was dropped. A trace header is
+   * dropped if it is invalid, or if no part of it fits within its size limit. Dropping {@code
+   * traceparent} also drops {@code tracestate}.
    */
   public @Nullable String droppedTraceHeader() {
     return droppedTraceHeader;
   }
 
   /**
-   * How many entries of the list in the header {@code tracestate} were dropped, because they repeat a key or because the list was too long.
+   * How many entries of the list in the header {@code tracestate} were dropped, because they repeat
+   * a key or because the list was too long.
    */
   public int droppedTracestateMembers() {
     return droppedMembers;
@@ -193,9 +200,10 @@ public final class HeaderSet {
   }
 
   /**
-   * Whether the caller must remove an existing header of this name from a record, before the caller adds this set's headers to that record. That is the case if this set has a header of the same name. It is also the case for {@code
-   * tracestate} if this set has a {@code traceparent}, because the existing {@code tracestate}
-   * belongs to the {@code traceparent} that is being replaced.
+   * Whether the caller must remove an existing header of this name from a record, before the caller
+   * adds this set's headers to that record. That is the case if this set has a header of the same
+   * name. It is also the case for {@code tracestate} if this set has a {@code traceparent}, because
+   * the existing {@code tracestate} belongs to the {@code traceparent} that is being replaced.
    */
   public boolean replaces(String name) {
     return texts.get(name) != null
@@ -248,7 +256,9 @@ public final class HeaderSet {
     }
     refuseUnsendable(name, row, selection);
     if (name.equals(member) || texts.get(name) == null) {
-      // W3C headers are sent under their lowercase names, so members such as Traceparent and traceparent become the same header. If both exist, the header gets the value of the member whose name is already lowercase.
+      // W3C headers are sent under their lowercase names, so members such as Traceparent and
+      // traceparent become the same header. If both exist, the header gets the value of the member
+      // whose name is already lowercase.
       texts.put(name, text);
     }
   }

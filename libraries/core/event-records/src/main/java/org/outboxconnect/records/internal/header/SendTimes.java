@@ -32,8 +32,8 @@ public record SendTimes(long maxAgeMillis) {
           + " retention does not delete it at once. With -1, it always keeps the send's.";
 
   /**
-   * The default for {@code maxAgeMillis}, which is five minutes. For comparison, Kafka's own producer gives up on a record after
-   * three minutes.
+   * The default for {@code maxAgeMillis}, which is five minutes. For comparison, Kafka's own
+   * producer gives up on a record after three minutes.
    */
   private static final long DEFAULT_MILLIS = 300_000;
 

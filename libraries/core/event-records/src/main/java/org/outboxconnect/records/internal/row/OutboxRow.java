@@ -37,7 +37,8 @@ public interface OutboxRow {
   String id();
 
   /**
-   * A substitute for the name of the event's topic. Log and error messages show it if no valid topic name can be derived for the event.
+   * A substitute for the name of the event's topic. Log and error messages show it if no valid
+   * topic name can be derived for the event.
    */
   String topic();
 }

@@ -109,7 +109,8 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
   }
 
   /**
-   * Whether the outbox's functions cannot use some of its tables, because the functions and those tables have different owners.
+   * Whether the outbox's functions cannot use some of its tables, because the functions and those
+   * tables have different owners.
    */
   public boolean hasSplitOwners() throws SQLException {
     String[] tables =

@@ -128,7 +128,8 @@ public class PostgresClient implements AutoCloseable {
   }
 
   /**
-   * Whether this name, looked up on the search path, refers to a table or view that a migration of Outbox Connect has created.
+   * Whether this name, looked up on the search path, refers to a table or view that a migration of
+   * Outbox Connect has created.
    */
   public boolean hasOur(String table) throws SQLException {
     return findOurs(table).stream().anyMatch(Found::visible);
@@ -160,7 +161,9 @@ public class PostgresClient implements AutoCloseable {
   }
 
   /**
-   * Finds the schema of one of our tables, such as {@code outbox_registry} or {@code inbox}, and makes sure that later statements need not name the schema. If the search path does not already lead to the table, this method puts the schema first on the path.
+   * Finds the schema of one of our tables, such as {@code outbox_registry} or {@code inbox}, and
+   * makes sure that later statements need not name the schema. If the search path does not already
+   * lead to the table, this method puts the schema first on the path.
    *
    * @return the schema; empty if there is no such table
    */

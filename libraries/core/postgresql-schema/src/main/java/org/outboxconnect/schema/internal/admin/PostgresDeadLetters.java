@@ -16,7 +16,10 @@ import org.outboxconnect.storeadmin.DeadLetters;
 final class PostgresDeadLetters implements DeadLetters {
 
   /**
-   * The SQL expression for a record's position in Kafka, as {@code topic:partition:offset}. This position serves as the ID of a dead letter whose {@code message_id} is null. The bit mask recovers the original offset of a row that was moved to a negative offset because its topic was recreated (see {@link MovedOffsets}).
+   * The SQL expression for a record's position in Kafka, as {@code topic:partition:offset}. This
+   * position serves as the ID of a dead letter whose {@code message_id} is null. The bit mask
+   * recovers the original offset of a row that was moved to a negative offset because its topic was
+   * recreated (see {@link MovedOffsets}).
    */
   private static final String POSITION =
       "concat_ws(':', topic, partition, record_offset & %s)".formatted(MovedOffsets.GENERATION - 1);

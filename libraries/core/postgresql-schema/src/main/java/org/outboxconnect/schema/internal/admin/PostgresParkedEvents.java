@@ -113,7 +113,10 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
   }
 
   /**
-   * Whether {@code outbox_held} may have rows. Database roles that were created by an earlier version of the script {@code admin/1_roles.sql} lack the privilege to read that table, so selecting from it could fail. This method checks the table's size instead, which needs no privilege.
+   * Whether {@code outbox_held} may have rows. Database roles that were created by an earlier
+   * version of the script {@code admin/1_roles.sql} lack the privilege to read that table, so
+   * selecting from it could fail. This method checks the table's size instead, which needs no
+   * privilege.
    */
   private boolean hasHeldEvents() throws SQLException {
     return database.hasOur("outbox_held")

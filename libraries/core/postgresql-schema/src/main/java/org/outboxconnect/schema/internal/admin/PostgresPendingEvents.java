@@ -21,7 +21,8 @@ import org.outboxconnect.storeadmin.PendingEvents;
 
 /**
  * Reads and changes an outbox's pending events, which are the stored events that a relay has yet to
- * deliver. This class reads the events through a cursor, and changes them in batches. All batches belong to one transaction, so that a relay sees all changes at once.
+ * deliver. This class reads the events through a cursor, and changes them in batches. All batches
+ * belong to one transaction, so that a relay sees all changes at once.
  */
 record PostgresPendingEvents(PostgresClient database, String outbox) implements PendingEvents {
 
@@ -30,8 +31,8 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
   private static final int BATCH_CHARACTERS = 2_000_000;
 
   /**
-   * The JDBC fetch size for a query that also reads the headers and payloads. The fetch size is small, because each event can be as large
-   * as a megabyte.
+   * The JDBC fetch size for a query that also reads the headers and payloads. The fetch size is
+   * small, because each event can be as large as a megabyte.
    */
   private static final int FETCHED_CONTENTS = 32;
 
@@ -72,7 +73,12 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
    * Changes the selected events in one transaction, and retries after a deadlock.
    *
    * <p>A deadlock is possible after a CDC relay has restarted. The table {@code outbox_held} is a
-   * queue of the events that the relay could not send yet, and this method changes those events in queue order. Suppose that the queue holds A and B. After the restart, the slot delivers both events again, and the relay moves each of them to the end of the queue. When the relay has moved only A, the queue order is B, A. Until the relay has moved all events, the queue order thus differs from the order in which the slot delivers them. During that time, the relay and this method can lock the events' rows in opposite orders.
+   * queue of the events that the relay could not send yet, and this method changes those events in
+   * queue order. Suppose that the queue holds A and B. After the restart, the slot delivers both
+   * events again, and the relay moves each of them to the end of the queue. When the relay has
+   * moved only A, the queue order is B, A. Until the relay has moved all events, the queue order
+   * thus differs from the order in which the slot delivers them. During that time, the relay and
+   * this method can lock the events' rows in opposite orders.
    */
   private long change(boolean withContent, Supplier<Batch> batches) throws SQLException {
     for (int attempt = 1; ; attempt++) {

@@ -25,8 +25,10 @@ import org.outboxconnect.storeadmin.StoreAdminException;
 public record PostgresStatus(PostgresClient database, String table) {
 
   /**
-   * Finds the schemas in which to look for an outbox's status. Such a schema contains a function {@code outbox_read_status} that has the same owner as the outbox, or is on the search path. Several schemas can
-   * match, because one owner can have run the outbox migrations in several schemas.
+   * Finds the schemas in which to look for an outbox's status. Such a schema contains a function
+   * {@code outbox_read_status} that has the same owner as the outbox, or is on the search path.
+   * Several schemas can match, because one owner can have run the outbox migrations in several
+   * schemas.
    */
   private static final String HOMES =
       """
@@ -65,8 +67,9 @@ public record PostgresStatus(PostgresClient database, String table) {
       """;
 
   /**
-   * Returns a row if the SQL function {@code outbox_first_waiting} exists, can be trusted, and may be executed by this role. Any role can create a function
-   * with this name, so the function is trusted only if it has the same owner as the outbox.
+   * Returns a row if the SQL function {@code outbox_first_waiting} exists, can be trusted, and may
+   * be executed by this role. Any role can create a function with this name, so the function is
+   * trusted only if it has the same owner as the outbox.
    */
   private static final String HAS_FIRST_WAITING =
       """
@@ -82,16 +85,22 @@ public record PostgresStatus(PostgresClient database, String table) {
   private static final int MAX_FALLBACK_SECONDS = 180;
 
   /**
-   * Returns the query for the status of all outboxes that are registered in the schema {@code home}. The outbox migrations must have run in that schema. A caller can append a WHERE clause that uses two aliases: {@code c} is the outbox's row in pg_class, and {@code n} is its schema's row in pg_namespace.
+   * Returns the query for the status of all outboxes that are registered in the schema {@code
+   * home}. The outbox migrations must have run in that schema. A caller can append a WHERE clause
+   * that uses two aliases: {@code c} is the outbox's row in pg_class, and {@code n} is its schema's
+   * row in pg_namespace.
    */
   public static String query(String home) {
     return ROWS.formatted(RelayInstance.column("c.oid"), home);
   }
 
   /**
-   * Returns the value of the column {@code position} at which a scan for the unpublished rows of a polled outbox can start. All rows before that position have been published. If the schema does not have migration V26 yet, the result is the lowest possible position.
- *
- * <p>A scan from the beginning can be slow. While an old snapshot exists, vacuum cannot remove the index entries of the published rows, so the scan would have to read all these entries.
+   * Returns the value of the column {@code position} at which a scan for the unpublished rows of a
+   * polled outbox can start. All rows before that position have been published. If the schema does
+   * not have migration V26 yet, the result is the lowest possible position.
+   *
+   * <p>A scan from the beginning can be slow. While an old snapshot exists, vacuum cannot remove
+   * the index entries of the published rows, so the scan would have to read all these entries.
    */
   public static long firstWaiting(Connection connection, String home, String table)
       throws SQLException {
@@ -184,7 +193,10 @@ public record PostgresStatus(PostgresClient database, String table) {
   }
 
   /**
-   * Reads the details of the oldest parked event, or returns null if they cannot be read. The details come from the polling relay's table of parked events, or from {@code outbox_held}. The monitor's role may not read event IDs from the polling relay's table, so this method takes the ID from the status row.
+   * Reads the details of the oldest parked event, or returns null if they cannot be read. The
+   * details come from the polling relay's table of parked events, or from {@code outbox_held}. The
+   * monitor's role may not read event IDs from the polling relay's table, so this method takes the
+   * ID from the status row.
    */
   private ParkedEvents.@Nullable Parked oldestParked(String home, ResultSet status)
       throws SQLException {

@@ -18,8 +18,10 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
  * events' rows unpublished again, in the order of the column {@code position}. An event that an
  * operator has discarded is replayed only if it is selected by its ID.
  *
- * <p>Each replay has an ID, which the replayed records carry in their Kafka headers. This class stores those headers in each row's column {@code replay}, and the relay adds them to the row's record. If a replay is run
- * again with the same ID, it skips the rows in which that column already holds the same headers.
+ * <p>Each replay has an ID, which the replayed records carry in their Kafka headers. This class
+ * stores those headers in each row's column {@code replay}, and the relay adds them to the row's
+ * record. If a replay is run again with the same ID, it skips the rows in which that column already
+ * holds the same headers.
  */
 final class SqlReplay implements OutboxAdmin.Replay {
 

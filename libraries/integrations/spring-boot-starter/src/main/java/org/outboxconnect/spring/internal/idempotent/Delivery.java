@@ -14,11 +14,18 @@ import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
- * Represents one call from a Spring Kafka listener container to its message listener. That listener in turn calls an {@code @Idempotent} method inside a database transaction. The comments in this class refer to them as "the listener" and "the method". This object gives
- * {@link InboxAdvice} access to the records, and delays the method's acknowledgment until after the
- * commit. The method may acknowledge from any thread.
+ * Represents one call from a Spring Kafka listener container to its message listener. That listener
+ * in turn calls an {@code @Idempotent} method inside a database transaction. The comments in this
+ * class refer to them as "the listener" and "the method". This object gives {@link InboxAdvice}
+ * access to the records, and delays the method's acknowledgment until after the commit. The method
+ * may acknowledge from any thread.
  *
- * <p>Each record gets an inbox row before the method is called. With a manual ack mode, a record that the method has not acknowledged must be applied again when it is redelivered, but its inbox row would make it a duplicate. {@link ManualAcks} therefore removes the rows of unacknowledged records, normally inside the transaction. If the application has registered a transaction callback, however, that callback may still acknowledge a record. The removal is then postponed until the transaction has committed and its callbacks have run.
+ * <p>Each record gets an inbox row before the method is called. With a manual ack mode, a record
+ * that the method has not acknowledged must be applied again when it is redelivered, but its inbox
+ * row would make it a duplicate. {@link ManualAcks} therefore removes the rows of unacknowledged
+ * records, normally inside the transaction. If the application has registered a transaction
+ * callback, however, that callback may still acknowledge a record. The removal is then postponed
+ * until the transaction has committed and its callbacks have run.
  *
  * <p>An acknowledgment is <i>late</i> if it comes after the record's inbox row has been removed.
  * The row must then be written again, in a new transaction.
@@ -202,7 +209,8 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   }
 
   /**
-   * Returns the positions of the records in {@link #given} whose index is lower than the index that was passed to {@code nack}.
+   * Returns the positions of the records in {@link #given} whose index is lower than the index that
+   * was passed to {@code nack}.
    */
   synchronized Set<RecordPosition> beforeRejected() {
     return given.stream()
@@ -241,7 +249,10 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
    * Passes an acknowledgment to the container, or defers it while the transaction is open.
    *
    * <p>A late acknowledgment needs a new transaction, which writes the removed inbox rows again.
-   * Suppose that a late acknowledgment comes from a callback that runs just after the commit. The committed transaction still holds its connection at that time, so the new transaction could have to wait for that connection. A late acknowledgment is therefore deferred until the listener has returned, even if the method's transaction has already ended.
+   * Suppose that a late acknowledgment comes from a callback that runs just after the commit. The
+   * committed transaction still holds its connection at that time, so the new transaction could
+   * have to wait for that connection. A late acknowledgment is therefore deferred until the
+   * listener has returned, even if the method's transaction has already ended.
    */
   private synchronized void send(int count, Runnable acknowledgment) {
     acknowledged = Math.max(acknowledged, count);

@@ -49,7 +49,9 @@ final class IdempotentContainer {
   final Map<Method, InboxBinding> bindings;
 
   /**
-   * The listener's <i>main container</i>, or null if this is the main container. A listener with retry topics has several containers. The main container reads the listener's original topics, and the other containers read its retry and dead-letter topics.
+   * The listener's <i>main container</i>, or null if this is the main container. A listener with
+   * retry topics has several containers. The main container reads the listener's original topics,
+   * and the other containers read its retry and dead-letter topics.
    */
   final @Nullable IdempotentContainer main;
 
@@ -75,7 +77,10 @@ final class IdempotentContainer {
   }
 
   /**
-   * Returns the listener inside the proxy that the container has put around it. A container with an advice chain wraps each listener that it is given in such a proxy. {@link #install} gives the container a new listener, which calls the old one. If the old listener kept its proxy, the advice would run twice.
+   * Returns the listener inside the proxy that the container has put around it. A container with an
+   * advice chain wraps each listener that it is given in such a proxy. {@link #install} gives the
+   * container a new listener, which calls the old one. If the old listener kept its proxy, the
+   * advice would run twice.
    */
   private Object unproxied(Object listener) {
     ContainerProperties properties = container.getContainerProperties();
@@ -97,7 +102,9 @@ final class IdempotentContainer {
   }
 
   /**
-   * Replaces the container's listener with a wrapper from {@link ListenerAdapters}. The wrapper makes the records of each call available to {@link InboxAdvice}, which writes the inbox rows for those records.
+   * Replaces the container's listener with a wrapper from {@link ListenerAdapters}. The wrapper
+   * makes the records of each call available to {@link InboxAdvice}, which writes the inbox rows
+   * for those records.
    */
   void install() {
     SpringInternals.CONSUMER_FACTORY.verify();
@@ -150,10 +157,12 @@ final class IdempotentContainer {
   }
 
   /**
-   * Returns the position at which the listener first read a record. If Spring Kafka has moved the record to a retry topic, it has stored that position in the record's retry headers.
+   * Returns the position at which the listener first read a record. If Spring Kafka has moved the
+   * record to a retry topic, it has stored that position in the record's retry headers.
    *
-   * <p>A record keeps its retry headers when it is forwarded to another topic, so the headers may come from the retries of a different listener. This method therefore trusts the headers only if they name a topic
-   * of the main container. Otherwise, it returns the record's current position.
+   * <p>A record keeps its retry headers when it is forwarded to another topic, so the headers may
+   * come from the retries of a different listener. This method therefore trusts the headers only if
+   * they name a topic of the main container. Otherwise, it returns the record's current position.
    */
   Origin originOf(ConsumerRecord<?, ?> record) {
     Origin retried = main == null ? null : Origin.ofRetry(record);
@@ -194,9 +203,13 @@ final class IdempotentContainer {
   }
 
   /**
-   * Returns descriptions of this container's consumer group and topics. There is one description for each {@code @Idempotent} method whose inbox is in an SQL database. Before old inbox rows are pruned, the pruner uses the descriptions to check that Kafka cannot redeliver the records of those rows.
- *
- * <p>If the container has no consumer group, the descriptions name a placeholder group. The pruner then treats the container like a group that has no committed offsets.
+   * Returns descriptions of this container's consumer group and topics. There is one description
+   * for each {@code @Idempotent} method whose inbox is in an SQL database. Before old inbox rows
+   * are pruned, the pruner uses the descriptions to check that Kafka cannot redeliver the records
+   * of those rows.
+   *
+   * <p>If the container has no consumer group, the descriptions name a placeholder group. The
+   * pruner then treats the container like a group that has no committed offsets.
    */
   List<IdempotentConsumers.Reader> readers() {
     List<IdempotentConsumers.Reader> readers = new ArrayList<>();

@@ -43,9 +43,14 @@ import org.springframework.kafka.retrytopic.DestinationTopicResolver;
 /**
  * Finds the {@link Idempotent} methods, and connects them to the inbox in two steps.
  *
- * <p>First, this class adds {@link InboxAdvice} to the beans that have such methods. That advice writes the inbox rows. It has to run inside the transaction, so it must come after Spring's transaction advice. An advisor bean cannot guarantee that order, which is why this class is a bean post-processor.
+ * <p>First, this class adds {@link InboxAdvice} to the beans that have such methods. That advice
+ * writes the inbox rows. It has to run inside the transaction, so it must come after Spring's
+ * transaction advice. An advisor bean cannot guarantee that order, which is why this class is a
+ * bean post-processor.
  *
- * <p>Second, this class adds a Spring Kafka {@code ContainerPostProcessor} to each method's {@code @KafkaListener}. The container post-processor wraps the message listener of each container. The wrapper passes the records of each call to {@code InboxAdvice}.
+ * <p>Second, this class adds a Spring Kafka {@code ContainerPostProcessor} to each method's
+ * {@code @KafkaListener}. The container post-processor wraps the message listener of each
+ * container. The wrapper passes the records of each call to {@code InboxAdvice}.
  */
 @SuppressWarnings("serial") // The superclass is Serializable, but is never serialized.
 final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProcessor
@@ -123,7 +128,9 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
     }
     requireDistinctIds(methods);
     methods.forEach(each -> claimed.add(each.method));
-    // Register only one container post-processor for each listener. Spring Kafka can call apply() several times for the same listener. It calls apply() once for the listener method, and once for each method that the listener method overrides.
+    // Register only one container post-processor for each listener. Spring Kafka can call apply()
+    // several times for the same listener. It calls apply() once for the listener method, and once
+    // for each method that the listener method overrides.
     String name =
         beanNames.computeIfAbsent(
             List.of(methods, Arrays.deepToString(attributes.values().toArray())),
@@ -154,7 +161,8 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
 
   /**
    * Checks the listeners. Spring calls this method when the listener containers exist, but before
-   * any of them has started. An application event would be the wrong trigger for the check, because this object would also receive the events of child contexts.
+   * any of them has started. An application event would be the wrong trigger for the check, because
+   * this object would also receive the events of child contexts.
    */
   @Override
   public void start() {

@@ -91,7 +91,9 @@ final class InboxAdvice implements MethodInterceptor {
       delivery.acknowledge();
       return null;
     }
-    // Replace each list argument of a batch with a copy that omits the duplicates. Copy even if there are no duplicates. The argument can be the container's own list of records, which must stay intact even if the method sorts or empties its argument.
+    // Replace each list argument of a batch with a copy that omits the duplicates. Copy even if
+    // there are no duplicates. The argument can be the container's own list of records, which must
+    // stay intact even if the method sorts or empties its argument.
     for (int i = 0; isBatch && i < arguments.length; i++) {
       arguments[i] = arguments[i] instanceof List<?> list ? select(list, fresh) : arguments[i];
     }
@@ -105,9 +107,11 @@ final class InboxAdvice implements MethodInterceptor {
   }
 
   /**
-   * Writes the records' IDs to the inbox, and returns the indexes of the new records. A record is new if none of its IDs was already in the inbox.
- *
- * <p>A record can have two IDs if its topic is configured as a copy of another topic, such as one that MirrorMaker creates. There is one ID for each of the two topic names.
+   * Writes the records' IDs to the inbox, and returns the indexes of the new records. A record is
+   * new if none of its IDs was already in the inbox.
+   *
+   * <p>A record can have two IDs if its topic is configured as a copy of another topic, such as one
+   * that MirrorMaker creates. There is one ID for each of the two topic names.
    */
   private static int[] recordNew(InboxBinding binding, List<List<UUID>> ids) {
     List<InboxOutcome> outcomes =

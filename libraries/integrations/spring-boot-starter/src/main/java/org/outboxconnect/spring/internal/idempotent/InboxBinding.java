@@ -36,10 +36,15 @@ import org.springframework.transaction.TransactionManager;
 import org.springframework.util.ClassUtils;
 
 /**
- * Connects one {@code @Idempotent} method to its inbox under one consumer name, and derives the IDs under which the inbox stores the method's records.
+ * Connects one {@code @Idempotent} method to its inbox under one consumer name, and derives the IDs
+ * under which the inbox stores the method's records.
  *
- * <p>A <i>replay</i> is an operator's request to publish past events again. The inbox would normally skip those events as duplicates. If a replay is addressed to this consumer, each replayed event therefore gets a new inbox ID, so that the consumer applies the event once more.
- * @param replays an {@link Inbox} that is used only to derive the inbox IDs of replayed events. This class stores nothing through it
+ * <p>A <i>replay</i> is an operator's request to publish past events again. The inbox would
+ * normally skip those events as duplicates. If a replay is addressed to this consumer, each
+ * replayed event therefore gets a new inbox ID, so that the consumer applies the event once more.
+ *
+ * @param replays an {@link Inbox} that is used only to derive the inbox IDs of replayed events.
+ *     This class stores nothing through it
  */
 record InboxBinding(
     IdempotentMethod method,
@@ -203,10 +208,13 @@ record InboxBinding(
   }
 
   /**
-   * Returns a record's inbox ID for one of the topic names from {@link #namesOf}. The ID is derived from the first of these values that exists: the business key, the event ID, or the record's position in Kafka. The business key is the value of the id expression of {@code @Idempotent}.
- *
- * <p>An ID that is derived from a position ignores the argument {@code topic}, which may name the original of a mirror. Such an ID always uses the topic that was read. A mirror has its own offsets, so the same position in the original topic could
-   * belong to a different record.
+   * Returns a record's inbox ID for one of the topic names from {@link #namesOf}. The ID is derived
+   * from the first of these values that exists: the business key, the event ID, or the record's
+   * position in Kafka. The business key is the value of the id expression of {@code @Idempotent}.
+   *
+   * <p>An ID that is derived from a position ignores the argument {@code topic}, which may name the
+   * original of a mirror. Such an ID always uses the topic that was read. A mirror has its own
+   * offsets, so the same position in the original topic could belong to a different record.
    */
   private static UUID idIn(
       String topic, @Nullable String key, ConsumerRecord<?, ?> record, Origin origin) {
@@ -219,7 +227,10 @@ record InboxBinding(
   }
 
   private static int checksum(ConsumerRecord<?, ?> record) {
-    // Include the header names in the checksum. Suppose that a listener sends a record back to its topic. The new record can have the same ID, key and value as the original, so the inbox skips it as a duplicate. The listener usually adds a header, however. That header gives the new record another checksum, so the skip causes a warning.
+    // Include the header names in the checksum. Suppose that a listener sends a record back to its
+    // topic. The new record can have the same ID, key and value as the original, so the inbox skips
+    // it as a duplicate. The listener usually adds a header, however. That header gives the new
+    // record another checksum, so the skip causes a warning.
     int headerNames = 0;
     for (Header header : record.headers()) {
       headerNames +=

@@ -142,7 +142,10 @@ final class ListenerAdapters {
           // The exception names no record of this batch, so the whole batch counts as failed.
           throw new ListenerExecutionFailedException(e.getMessage(), partial.getCause());
         }
-        // The failure has rolled back the transaction of the whole batch, including the changes for the records before the failed record. The container's error handler will nevertheless commit the offsets of those earlier records, so Kafka will not redeliver them. Call the listener again for the earlier records, so that they are not lost.
+        // The failure has rolled back the transaction of the whole batch, including the changes for
+        // the records before the failed record. The container's error handler will nevertheless
+        // commit the offsets of those earlier records, so Kafka will not redeliver them. Call the
+        // listener again for the earlier records, so that they are not lost.
         applyAgain(records, delivery.polledBefore(List.of(failed)), acknowledgment, consumer);
         throw new ListenerExecutionFailedException(
             e.getMessage(),
@@ -186,7 +189,11 @@ final class ListenerAdapters {
   }
 
   /**
-   * The acknowledgment for a second call of a batch listener. Suppose that a batch has the records A, B and C, and that C fails or gets a {@code nack}. The whole transaction rolls back, so {@link ForBatches} calls the listener a second time with A and B. Spring Kafka regards the records before C as acknowledged. In the second call, A and B therefore count as acknowledged even if the listener does not acknowledge them.
+   * The acknowledgment for a second call of a batch listener. Suppose that a batch has the records
+   * A, B and C, and that C fails or gets a {@code nack}. The whole transaction rolls back, so
+   * {@link ForBatches} calls the listener a second time with A and B. Spring Kafka regards the
+   * records before C as acknowledged. In the second call, A and B therefore count as acknowledged
+   * even if the listener does not acknowledge them.
    */
   static final class Implied extends Ignored {}
 }

@@ -30,7 +30,9 @@ final class ListenerChecks {
   }
 
   /**
-   * Checks the listener containers in {@code some}. This method reports their unsafe settings, and their conflicts with the containers in {@code all}, such as a shared Kafka group (see {@link SharedNames}).
+   * Checks the listener containers in {@code some}. This method reports their unsafe settings, and
+   * their conflicts with the containers in {@code all}, such as a shared Kafka group (see {@link
+   * SharedNames}).
    */
   void check(List<IdempotentContainer> some, List<IdempotentContainer> all) {
     Set<String> problems = new LinkedHashSet<>();
@@ -55,7 +57,9 @@ final class ListenerChecks {
   }
 
   /**
-   * Reports the beans with {@link Idempotent} methods in a child application context, if that context does not load our Spring Boot starter itself. A child context does not inherit the starter's bean post-processor from its parent, so the annotation has no effect on those beans.
+   * Reports the beans with {@link Idempotent} methods in a child application context, if that
+   * context does not load our Spring Boot starter itself. A child context does not inherit the
+   * starter's bean post-processor from its parent, so the annotation has no effect on those beans.
    */
   void checkChild(ListableBeanFactory child) {
     if (child.getBeanNamesForType(IdempotentListeners.class, false, false).length == 0

@@ -38,9 +38,17 @@ import org.springframework.transaction.support.TransactionTemplate;
  * the row stayed although the method had not acknowledged the record, a redelivery would be skipped
  * as a duplicate. Without the row, the redelivered record is applied again.
  *
- * <p>The method's own writes commit whether or not it acknowledges the record. Rolling them back would be wrong, because an unacknowledged record is not always redelivered. For example, the method may acknowledge the record later, or may acknowledge only every nth record. The writes would then be lost.
+ * <p>The method's own writes commit whether or not it acknowledges the record. Rolling them back
+ * would be wrong, because an unacknowledged record is not always redelivered. For example, the
+ * method may acknowledge the record later, or may acknowledge only every nth record. The writes
+ * would then be lost.
  *
- * <p>This class normally removes the row within the method's transaction. But suppose that the application acknowledges the record in a transaction callback, after the method has returned. If the row were removed, the method's writes would commit without it. After a crash, the record could be redelivered, and the writes would be repeated. So if the application has registered any callback, this class lets the row commit together with the writes. It then removes the row after the transaction, if the record is still unacknowledged.
+ * <p>This class normally removes the row within the method's transaction. But suppose that the
+ * application acknowledges the record in a transaction callback, after the method has returned. If
+ * the row were removed, the method's writes would commit without it. After a crash, the record
+ * could be redelivered, and the writes would be repeated. So if the application has registered any
+ * callback, this class lets the row commit together with the writes. It then removes the row after
+ * the transaction, if the record is still unacknowledged.
  */
 final class ManualAcks {
   private static final Log LOG = LogFactory.getLog(ManualAcks.class);
@@ -135,7 +143,9 @@ final class ManualAcks {
 
   /**
    * Removes the inbox rows of unacknowledged records, now or after the transaction's callbacks.
-   * Call it inside the transaction, after the listener method has returned. The list {@code ids} has one element for each record that the listener method was given. That element contains the record's message IDs in the inbox.
+   * Call it inside the transaction, after the listener method has returned. The list {@code ids}
+   * has one element for each record that the listener method was given. That element contains the
+   * record's message IDs in the inbox.
    */
   void omitUnacknowledged(Delivery delivery, List<List<UUID>> ids) {
     int acknowledged = delivery.acknowledged();
@@ -176,7 +186,8 @@ final class ManualAcks {
     if (ids.size() == 1) {
       TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
     } else if (acknowledged > 0) {
-      // Throw only if some records are acknowledged. If none is, the whole batch has to fail. That needs no exception here, because the commit of the aborted transaction fails anyway.
+      // Throw only if some records are acknowledged. If none is, the whole batch has to fail. That
+      // needs no exception here, because the commit of the aborted transaction fails anyway.
       throw new BatchListenerFailedException(
           "An SQL error has also undone the acknowledged records", acknowledged);
     }
@@ -195,7 +206,10 @@ final class ManualAcks {
    * when the method's transaction has committed, and its callbacks have run.
    */
   private void removeAfterCallbacks(Delivery delivery, List<List<UUID>> ids) {
-    // The application can reject a record of a batch with Acknowledgment.nack(index, sleep). In the listener method, that call rolls the transaction back. In a transaction callback, the call comes too late for a rollback, so the records before the index stay applied. Count those records as acknowledged, so that they keep their inbox rows.
+    // The application can reject a record of a batch with Acknowledgment.nack(index, sleep). In the
+    // listener method, that call rolls the transaction back. In a transaction callback, the call
+    // comes too late for a rollback, so the records before the index stay applied. Count those
+    // records as acknowledged, so that they keep their inbox rows.
     int acknowledged = Math.max(delivery.acknowledged(), delivery.beforeRejected().size());
     if (acknowledged >= ids.size()) {
       return;
@@ -217,7 +231,10 @@ final class ManualAcks {
   }
 
   /**
-   * Removes inbox rows, and throws if the current database has none of them. That can happen with a routing data source, which selects the database by the current tenant. Suppose that the application clears the current tenant after the listener method's transaction. The transaction that is meant to remove the rows then runs in another database.
+   * Removes inbox rows, and throws if the current database has none of them. That can happen with a
+   * routing data source, which selects the database by the current tenant. Suppose that the
+   * application clears the current tenant after the listener method's transaction. The transaction
+   * that is meant to remove the rows then runs in another database.
    */
   private void removeExisting(List<UUID> ids) {
     if (!ids.isEmpty() && !inbox.record(ids).contains(InboxOutcome.DUPLICATE)) {

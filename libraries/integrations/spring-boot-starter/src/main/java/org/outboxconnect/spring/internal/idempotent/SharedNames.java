@@ -13,8 +13,9 @@ import org.outboxconnect.spring.internal.ConsumerStates;
 import org.springframework.kafka.support.TopicPartitionOffset;
 
 /**
- * Finds pairs of listeners that share a Kafka group or a consumer name. The <i>consumer name</i>, or inbox name, is the name under which the inbox stores the IDs of a listener's records. Each listener
- * of such a pair misses the records that the other has applied:
+ * Finds pairs of listeners that share a Kafka group or a consumer name. The <i>consumer name</i>,
+ * or inbox name, is the name under which the inbox stores the IDs of a listener's records. Each
+ * listener of such a pair misses the records that the other has applied:
  *
  * <ul>
  *   <li>If the listeners share a group, Kafka delivers each record to only one of them.
@@ -22,7 +23,8 @@ import org.springframework.kafka.support.TopicPartitionOffset;
  *       has applied it.
  * </ul>
  *
- * <p>Both problems arise only if the listeners also share a topic. A record's ID in the inbox depends on its topic, so records of different topics never count as duplicates of each other.
+ * <p>Both problems arise only if the listeners also share a topic. A record's ID in the inbox
+ * depends on its topic, so records of different topics never count as duplicates of each other.
  */
 final class SharedNames {
   private static final Pattern FIXED_START = Pattern.compile("\\^?([\\w.-]*)(?![?*{])");
@@ -32,7 +34,8 @@ final class SharedNames {
   private SharedNames() {}
 
   /**
-   * Returns a message for each conflict between a listener method and another listener. Each message begins with a verb, because the caller puts the method's name in front of it.
+   * Returns a message for each conflict between a listener method and another listener. Each
+   * message begins with a verb, because the caller puts the method's name in front of it.
    */
   static List<String> of(
       IdempotentContainer own,

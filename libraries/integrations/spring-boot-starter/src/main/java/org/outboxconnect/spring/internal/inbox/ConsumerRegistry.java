@@ -194,7 +194,8 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
 
   /**
    * Returns the {@code MessageContext} that sets up a consumer's thread for each message, for
-   * example with a tenant. Returns null if the consumer needs no such context. This method is called by the test kit, which is our library for an application's tests.
+   * example with a tenant. Returns null if the consumer needs no such context. This method is
+   * called by the test kit, which is our library for an application's tests.
    */
   @Nullable MessageContext context(Subscription subscription) {
     return contexts.of(subscription.dispatch());

@@ -23,9 +23,13 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * <i>inbox transaction</i> is the database transaction that records the consumed event in the
  * inbox. The listener runs inside that transaction.
  *
- * <p>Spring Kafka sends a reply as soon as the listener method returns. For a listener without an inbox, that is safe, because the listener's own transaction has committed by then. An inbox transaction, however, is still open at that moment. If it then rolled back, the reply would have been sent for an event that was not applied.
+ * <p>Spring Kafka sends a reply as soon as the listener method returns. For a listener without an
+ * inbox, that is safe, because the listener's own transaction has committed by then. An inbox
+ * transaction, however, is still open at that moment. If it then rolled back, the reply would have
+ * been sent for an event that was not applied.
  *
- * <p>A reply is not deferred if {@code outbox.kafka.topics} lists its topic. Such a reply is written to the outbox, and so commits or rolls back with the inbox transaction.
+ * <p>A reply is not deferred if {@code outbox.kafka.topics} lists its topic. Such a reply is
+ * written to the outbox, and so commits or rolls back with the inbox transaction.
  */
 final class DeferredReplies implements MethodInterceptor {
 

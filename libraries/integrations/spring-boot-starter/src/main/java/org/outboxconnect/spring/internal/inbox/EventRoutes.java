@@ -67,7 +67,8 @@ final class EventRoutes {
     for (Class<?> each : subtypes.of(parameter)) {
       Optional<EventClass> event = EventClass.of(each);
       // A subtype can inherit its event type from the @AggregateEvent annotation of a supertype.
-      // In that case, the event type does not show which subtype an event has. So deserialize such events as the
+      // In that case, the event type does not show which subtype an event has. So deserialize such
+      // events as the
       // supertype, and let the JSON mapper choose the subtype from the payload.
       Class<?> readAs =
           event
@@ -97,8 +98,8 @@ final class EventRoutes {
 
   /**
    * Refuses a parameter class that inherits its event type from a supertype, if a sibling class has
-   * the same event type. Without this check, the sibling's events would also be deserialized as the parameter class,
-   * and passed to the listener method.
+   * the same event type. Without this check, the sibling's events would also be deserialized as the
+   * parameter class, and passed to the listener method.
    */
   private void requireOwnType(Class<?> parameter, String declaredType, Subtypes subtypes) {
     EventClass event = EventClass.of(parameter).orElse(null);
@@ -165,7 +166,9 @@ final class EventRoutes {
   }
 
   /**
-   * Returns an event type that is an old name of one of this listener method's event classes, but that another listener method uses for a different class. An event class lists its old names in {@code @AggregateEvent.formerTypes}.
+   * Returns an event type that is an old name of one of this listener method's event classes, but
+   * that another listener method uses for a different class. An event class lists its old names in
+   * {@code @AggregateEvent.formerTypes}.
    *
    * <p>Suppose that this listener method takes the class {@code OrderPlaced}, which has the old
    * name {@code OrderCreated}. If the other listener method deserializes {@code OrderCreated}

@@ -36,9 +36,13 @@ import org.springframework.util.ReflectionUtils;
  * guard fails the listener if that transaction cannot provide the requested database or isolation
  * level.
  *
- * <p>Spring has no callback for joining a transaction, so this class observes the requests by wrapping two kinds of objects. For transactional methods, it wraps the <i>attribute source</i> of each transaction interceptor. An interceptor asks that source for a method's transaction settings. For transaction templates, it wraps the template's transaction manager.
+ * <p>Spring has no callback for joining a transaction, so this class observes the requests by
+ * wrapping two kinds of objects. For transactional methods, it wraps the <i>attribute source</i> of
+ * each transaction interceptor. An interceptor asks that source for a method's transaction
+ * settings. For transaction templates, it wraps the template's transaction manager.
  *
- * <p>Spring's setting {@code validateExistingTransaction} is not an alternative, because it would affect the application's other transactions too.
+ * <p>Spring's setting {@code validateExistingTransaction} is not an alternative, because it would
+ * affect the application's other transactions too.
  */
 final class JoinObserver implements BeanPostProcessor {
 

@@ -60,7 +60,10 @@ final class KafkaListenerHandler implements Dispatch {
       listener.onMessage(record, IGNORED, null);
     } catch (ListenerExecutionFailedException e) {
       Throwable thrown = e.getCause();
-      // Rethrow the failure so that the transaction rolls back, unless noRollbackFor in the listener's @Transactional names the exception. Ignore noRollbackFor for a MessagingException or ConversionException. Those two exceptions come from converting the listener method's arguments, so the method has not run.
+      // Rethrow the failure so that the transaction rolls back, unless noRollbackFor in the
+      // listener's @Transactional names the exception. Ignore noRollbackFor for a
+      // MessagingException or ConversionException. Those two exceptions come from converting the
+      // listener method's arguments, so the method has not run.
       if (thrown == null
           || thrown instanceof MessagingException
           || thrown instanceof ConversionException

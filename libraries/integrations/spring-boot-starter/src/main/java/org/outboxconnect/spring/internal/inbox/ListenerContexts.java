@@ -14,7 +14,11 @@ import org.outboxconnect.spring.internal.migrations.Migrations;
 import org.springframework.beans.factory.BeanFactory;
 
 /**
- * Prepares the consumer's thread for the transaction in which a listener processes a message. Before that transaction begins, the application's {@code MessageContext} beans must be opened. Such a context sets thread state, such as the current tenant, for one message. The attributes of the listener's {@code @Transactional} must also be selected, because the starter begins the transaction with those attributes.
+ * Prepares the consumer's thread for the transaction in which a listener processes a message.
+ * Before that transaction begins, the application's {@code MessageContext} beans must be opened.
+ * Such a context sets thread state, such as the current tenant, for one message. The attributes of
+ * the listener's {@code @Transactional} must also be selected, because the starter begins the
+ * transaction with those attributes.
  */
 final class ListenerContexts {
 
@@ -30,9 +34,9 @@ final class ListenerContexts {
   }
 
   /**
-   * Checks the transaction managers that a consumer's listeners specify in {@code @Transactional}. If a manager uses a database
-   * other than the application's primary database, this method also installs an inbox in that
-   * database.
+   * Checks the transaction managers that a consumer's listeners specify in {@code @Transactional}.
+   * If a manager uses a database other than the application's primary database, this method also
+   * installs an inbox in that database.
    */
   synchronized void prepare(Dispatch dispatch) {
     if (prepared.add(transactions.dataSource(""))) {

@@ -28,19 +28,22 @@ import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Makes an inbox listener fail if the listener requests something that its transaction cannot provide. An inbox listener is an application method that applies events.
+ * Makes an inbox listener fail if the listener requests something that its transaction cannot
+ * provide. An inbox listener is an application method that applies events.
  *
- * <p>The Spring Boot starter begins the
- * listener's transaction and inserts the event's inbox row before it calls the listener. It is then
- * too late for the listener to request a stricter isolation level, or to select another database of
- * a routing data source. It is also too late to lock a table before the transaction's snapshot is
- * taken. Without this guard, such requests would be silently ignored.
+ * <p>The Spring Boot starter begins the listener's transaction and inserts the event's inbox row
+ * before it calls the listener. It is then too late for the listener to request a stricter
+ * isolation level, or to select another database of a routing data source. It is also too late to
+ * lock a table before the transaction's snapshot is taken. Without this guard, such requests would
+ * be silently ignored.
  */
 final class ListenerGuard {
 
   /**
    * Finds the tables that this transaction has locked with LOCK TABLE. DDL statements take the same
-   * kinds of lock, so the query excludes the tables that this transaction has changed with DDL. DDL writes the table's row in {@code pg_class}, and {@code age(xmin)} is zero or less for a row that this transaction has written. The query therefore requires a positive age.
+   * kinds of lock, so the query excludes the tables that this transaction has changed with DDL. DDL
+   * writes the table's row in {@code pg_class}, and {@code age(xmin)} is zero or less for a row
+   * that this transaction has written. The query therefore requires a positive age.
    */
   private static final String HAS_LOCKED_TABLE =
       """
@@ -68,7 +71,10 @@ final class ListenerGuard {
      * fails the listener if the listener makes this router select another database during the call.
      *
      * <p>If the listener has its own {@code @Transactional}, the guard stops watching at the
-     * listener's first SQL statement, and sets this field to null. The reason is that the inbox makes no difference from then on. Without an inbox, the first statement would also bind the listener's transaction to one database, so a later change of the router's lookup key would be ignored too.
+     * listener's first SQL statement, and sets this field to null. The reason is that the inbox
+     * makes no difference from then on. Without an inbox, the first statement would also bind the
+     * listener's transaction to one database, so a later change of the router's lookup key would be
+     * ignored too.
      */
     @Nullable AbstractRoutingDataSource router;
 

@@ -174,8 +174,12 @@ final class ListenerMethod {
 
   /**
    * Throws if the old name of an event type has been reused for another event class.
- *
- * <p>Suppose that this listener method takes the class {@code OrderPlaced}, which lists its old name {@code OrderCreated} in {@code @AggregateEvent.formerTypes}. Suppose also that the listener method {@code other} deserializes events of the type {@code OrderCreated} into a different event class. Both methods would then get every {@code OrderCreated} event, although each event is meant for only one of them.
+   *
+   * <p>Suppose that this listener method takes the class {@code OrderPlaced}, which lists its old
+   * name {@code OrderCreated} in {@code @AggregateEvent.formerTypes}. Suppose also that the
+   * listener method {@code other} deserializes events of the type {@code OrderCreated} into a
+   * different event class. Both methods would then get every {@code OrderCreated} event, although
+   * each event is meant for only one of them.
    */
   void requireDistinctTypes(ListenerMethod other) {
     routes
@@ -193,7 +197,10 @@ final class ListenerMethod {
   }
 
   /**
-   * Whether the listener method accepts a message. A message that lacks an event type may be meant for this listener method, and must not be skipped silently. A missing event type is therefore no reason to refuse a message. Instead, {@link #offer} throws if it cannot determine the event class of that message.
+   * Whether the listener method accepts a message. A message that lacks an event type may be meant
+   * for this listener method, and must not be skipped silently. A missing event type is therefore
+   * no reason to refuse a message. Instead, {@link #offer} throws if it cannot determine the event
+   * class of that message.
    */
   boolean takes(InboxMessage message) {
     return topics.contains(message.topic())

@@ -115,7 +115,8 @@ final class SpringTransactionRunner implements TransactionRunner {
 
   /**
    * Makes {@link #run} use the wanted transaction manager and attributes on this thread, until the
-   * returned object is closed. Returns null if the wanted manager and attributes are the defaults, because nothing has to change then.
+   * returned object is closed. Returns null if the wanted manager and attributes are the defaults,
+   * because nothing has to change then.
    */
   @Nullable AutoCloseable select(ListenerTransaction wanted) {
     if (isSame(wanted, ListenerTransaction.UNDECLARED)) {
@@ -127,8 +128,10 @@ final class SpringTransactionRunner implements TransactionRunner {
   }
 
   /**
-   * Lets the {@link ListenerGuard} observe the application's transactional beans. A listener may call such a bean, and the bean may request a database or an isolation level that the listener's transaction cannot provide. The guard then fails the listener. Call this method once, when the first
-   * listener is registered.
+   * Lets the {@link ListenerGuard} observe the application's transactional beans. A listener may
+   * call such a bean, and the bean may request a database or an isolation level that the listener's
+   * transaction cannot provide. The guard then fails the listener. Call this method once, when the
+   * first listener is registered.
    */
   void observeTransactionalBeans() {
     if (beans instanceof ConfigurableBeanFactory factory) {

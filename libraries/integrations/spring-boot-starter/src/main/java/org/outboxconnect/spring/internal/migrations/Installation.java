@@ -31,7 +31,9 @@ final class Installation {
   /**
    * Checks that the outbox's append function exists. The query does not look for the table, because
    * the writer calls only functions, and the functions can exist without the table. Suppose that an
-   * application's own table has been adopted, which means that a trigger forwards the table's inserts to an outbox. If the adopted table is dropped later, the write functions for that table remain.
+   * application's own table has been adopted, which means that a trigger forwards the table's
+   * inserts to an outbox. If the adopted table is dropped later, the write functions for that table
+   * remain.
    */
   private static final String HAS_WRITE_FUNCTION =
       """
@@ -74,7 +76,9 @@ final class Installation {
   private void noteUnreadable(DataAccessException cause) {
     // An unreadable database normally causes only a warning here, because an application that runs
     // no migrations may start before its database is available. However, the start fails if
-    // migrations are enabled and outbox.migrations.schema is set. Without reading the database, this class cannot tell whether an outbox and an inbox already exist in another schema. The migrations could then create second ones in the configured schema.
+    // migrations are enabled and outbox.migrations.schema is set. Without reading the database,
+    // this class cannot tell whether an outbox and an inbox already exist in another schema. The
+    // migrations could then create second ones in the configured schema.
     isReadable = false;
     if (preferredSchema != null && properties.getMigrations().isEnabled()) {
       throw new IllegalStateException(
@@ -103,8 +107,8 @@ final class Installation {
    * exactly one installation of it. This method is for an R2DBC application, whose own connections
    * may have a different search path from this class's JDBC connection. If there are several
    * installations, this method therefore cannot tell which one the application uses, and chooses
-   * none. Unlike {@link #locate}, it does not fall back to the installation in the schema {@code outbox_connect}, because
-   * that installation may belong to another service.
+   * none. Unlike {@link #locate}, it does not fall back to the installation in the schema {@code
+   * outbox_connect}, because that installation may belong to another service.
    */
   void locateUnlessSeveral() {
     if (homes(SchemaScripts.OUTBOX).size() == 1) {

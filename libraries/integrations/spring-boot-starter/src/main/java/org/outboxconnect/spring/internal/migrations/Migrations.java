@@ -82,7 +82,9 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * Sets the topics that {@code outbox.kafka.topics} lists. Some error messages suggest an {@code outboxctl install} command, which needs these topics so that the installed connector accepts events for them. This class has no other use for the topics.
+   * Sets the topics that {@code outbox.kafka.topics} lists. Some error messages suggest an {@code
+   * outboxctl install} command, which needs these topics so that the installed connector accepts
+   * events for them. This class has no other use for the topics.
    */
   public Migrations withTopics(List<String> explicitTopics) {
     topics = List.copyOf(explicitTopics);
@@ -142,7 +144,10 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * Runs the migrations only for a first installation. An existing installation is left alone, for two reasons. The application's own migration tool may manage that installation. Also, the application's R2DBC connections may find the installation through a search path that the JDBC connections of this class do not have.
+   * Runs the migrations only for a first installation. An existing installation is left alone, for
+   * two reasons. The application's own migration tool may manage that installation. Also, the
+   * application's R2DBC connections may find the installation through a search path that the JDBC
+   * connections of this class do not have.
    */
   private void installIfFirst(Installation installation) {
     if (installation.isFirstUnfinished()) {
@@ -157,7 +162,10 @@ public final class Migrations implements InitializingBean {
     }
   }
 
-  /** Whether the database is an SQL database other than PostgreSQL. The result is false if the database could not be reached when the application started. */
+  /**
+   * Whether the database is an SQL database other than PostgreSQL. The result is false if the
+   * database could not be reached when the application started.
+   */
   public boolean isOtherDatabase() {
     return isOtherDatabase;
   }
@@ -225,7 +233,11 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * Throws if a further database of the application already has an inbox, but not in the schema that was chosen for the primary database. The starter uses one inbox schema for all databases of an application. Without this check, it would therefore create a second, empty inbox in the further database. The application would then not recognize duplicates of the events that the existing inbox has recorded.
+   * Throws if a further database of the application already has an inbox, but not in the schema
+   * that was chosen for the primary database. The starter uses one inbox schema for all databases
+   * of an application. Without this check, it would therefore create a second, empty inbox in the
+   * further database. The application would then not recognize duplicates of the events that the
+   * existing inbox has recorded.
    */
   // The comparison with == is intended. It skips the primary data source, which needs no check
   // because the inbox schema was chosen for that database.
@@ -251,7 +263,9 @@ public final class Migrations implements InitializingBean {
 
   /**
    * Logs a warning if an existing PostgreSQL publication would include the tables that the
-   * migrations create, and so would replicate them to its subscribers. If the publications cannot be read, this method logs no warning, and leaves it to the subsequent migration to report the problem with the database.
+   * migrations create, and so would replicate them to its subscribers. If the publications cannot
+   * be read, this method logs no warning, and leaves it to the subsequent migration to report the
+   * problem with the database.
    */
   private static void warnOfSubscribers(
       DataSource database, SchemaScripts scripts, @Nullable String schema) {

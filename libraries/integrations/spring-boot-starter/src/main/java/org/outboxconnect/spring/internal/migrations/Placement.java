@@ -22,7 +22,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
  * the inbox that it already uses. A second outbox would have no relay, and a second inbox would not
  * recognize duplicates of the events that were applied before.
  *
- * @param versions maps each schema that contains an outbox to the installed version of that outbox. If {@code part} is the inbox, the map describes the inboxes instead
+ * @param versions maps each schema that contains an outbox to the installed version of that outbox.
+ *     If {@code part} is the inbox, the map describes the inboxes instead
  * @param path the connection's search path
  */
 record Placement(SchemaPart part, Map<String, Integer> versions, List<String> path) {
@@ -69,7 +70,12 @@ record Placement(SchemaPart part, Map<String, Integer> versions, List<String> pa
 
   /**
    * Throws if the migrations would create a second outbox or inbox. {@code preferred} is the schema
-   * that {@code outbox.migrations.schema} names. <p>Suppose that this application has used an outbox in schema A, and that the property is then set or changed to schema B, which has no outbox. If A is neither on the search path nor the schema {@code outbox_connect}, {@link #found} ignores the outbox in A. The migrations would then create a new outbox in B, and the application would stop using the old one.
+   * that {@code outbox.migrations.schema} names.
+   *
+   * <p>Suppose that this application has used an outbox in schema A, and that the property is then
+   * set or changed to schema B, which has no outbox. If A is neither on the search path nor the
+   * schema {@code outbox_connect}, {@link #found} ignores the outbox in A. The migrations would
+   * then create a new outbox in B, and the application would stop using the old one.
    */
   void requireNoSecond(String preferred) {
     boolean wouldInstall = found().isEmpty() && !homes().contains(preferred);
@@ -106,7 +112,10 @@ record Placement(SchemaPart part, Map<String, Integer> versions, List<String> pa
   }
 
   /**
-   * Returns the schema of the existing outbox or inbox that the application uses if no property names a schema. This method looks first in the schemas of the search path, in their order, and then in {@code outbox_connect}. It ignores an outbox or inbox in any other schema, because that one may belong to another service.
+   * Returns the schema of the existing outbox or inbox that the application uses if no property
+   * names a schema. This method looks first in the schemas of the search path, in their order, and
+   * then in {@code outbox_connect}. It ignores an outbox or inbox in any other schema, because that
+   * one may belong to another service.
    */
   Optional<String> found() {
     return onPath().or(() -> Optional.of(Installations.OWN_SCHEMA).filter(homes()::contains));

@@ -25,12 +25,16 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.util.ClassUtils;
 
 /**
- * The JDBC address of a PostgreSQL database that the application reaches only with R2DBC. The starter uses this address for its own work, such as migrations and housekeeping. The result of {@link #dataSource} is never registered as a bean, because Spring Boot would then add a second transaction manager.
+ * The JDBC address of a PostgreSQL database that the application reaches only with R2DBC. The
+ * starter uses this address for its own work, such as migrations and housekeeping. The result of
+ * {@link #dataSource} is never registered as a bean, because Spring Boot would then add a second
+ * transaction manager.
  */
 public record PrivateDatabase(String url, @Nullable String user, @Nullable String password) {
 
   /**
-   * The properties in which an application may have JDBC settings, in order of preference. Each entry names the properties for a URL, a user and a password.
+   * The properties in which an application may have JDBC settings, in order of preference. Each
+   * entry names the properties for a URL, a user and a password.
    */
   private static final List<List<String>> JDBC_PROPERTIES =
       List.of(
@@ -142,7 +146,9 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
   record R2dbc(ConnectionFactoryOptions options) {
 
     /**
-     * Derives the address from the application's connection factory. The factory's options contain the search path, which decides which outbox the application uses. If the factory does not expose its options, that outbox is unknown, so the result is empty.
+     * Derives the address from the application's connection factory. The factory's options contain
+     * the search path, which decides which outbox the application uses. If the factory does not
+     * expose its options, that outbox is unknown, so the result is empty.
      */
     static Optional<PrivateDatabase> find(ApplicationContext context) {
       return Optional.ofNullable(context.getBeanProvider(ConnectionFactory.class).getIfUnique())

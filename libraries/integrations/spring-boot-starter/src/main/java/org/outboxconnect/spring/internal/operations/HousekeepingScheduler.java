@@ -26,7 +26,9 @@ import org.springframework.context.SmartLifecycle;
  *
  * <p>All instances wake at the same moments, which are the multiples of the interval since the
  * epoch. Each instance then tries to take the advisory lock of each due job. The instance that gets
- * a lock holds it for two seconds, or for half of the shortest interval if that is less. An instance that wakes slightly later therefore also fails to get the lock, and skips the job. The lock's holder then releases the lock and runs the job.
+ * a lock holds it for two seconds, or for half of the shortest interval if that is less. An
+ * instance that wakes slightly later therefore also fails to get the lock, and skips the job. The
+ * lock's holder then releases the lock and runs the job.
  *
  * <p>If the instances' clocks differ by more than two seconds, or if a long job has delayed an
  * instance, a job can run twice, which is harmless.

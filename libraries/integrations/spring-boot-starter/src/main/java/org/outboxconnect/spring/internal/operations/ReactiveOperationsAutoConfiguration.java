@@ -42,7 +42,8 @@ public final class ReactiveOperationsAutoConfiguration {
 
   /**
    * Creates the bean that applies the outbox and inbox migrations, after the application's Flyway
-   * has run. If our migrations ran first, Flyway would find a schema that has tables but no Flyway history, and would refuse to migrate that schema.
+   * has run. If our migrations ran first, Flyway would find a schema that has tables but no Flyway
+   * history, and would refuse to migrate that schema.
    */
   @Bean
   @Lazy(false)
@@ -99,7 +100,9 @@ public final class ReactiveOperationsAutoConfiguration {
 
   /**
    * Whether housekeeping deletes old events from the outbox. An R2DBC application has to request
-   * this by setting {@code outbox.housekeeping.retention}. Deleting is not the default, for compatibility with releases up to 0.6.0 of the starter, which delete no events of an R2DBC application. An application may rely on that behavior to publish its old events again.
+   * this by setting {@code outbox.housekeeping.retention}. Deleting is not the default, for
+   * compatibility with releases up to 0.6.0 of the starter, which delete no events of an R2DBC
+   * application. An application may rely on that behavior to publish its old events again.
    */
   private static boolean cleansOutbox(OutboxProperties properties, Environment environment) {
     if (!properties.getMigrations().isOutbox()) {

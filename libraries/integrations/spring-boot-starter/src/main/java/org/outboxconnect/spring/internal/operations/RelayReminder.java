@@ -14,7 +14,10 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /**
  * Warns once, after a migration has changed the outbox's schema, that a DBA has to run the files in
- * {@code schema/admin}. Those files set up the roles, the publication and the slot. The warning is logged only when there is a sign that the outbox is used. For example, an event has been committed, or an application bean depends on a bean that writes events. A service that only consumes events gets no warning.
+ * {@code schema/admin}. Those files set up the roles, the publication and the slot. The warning is
+ * logged only when there is a sign that the outbox is used. For example, an event has been
+ * committed, or an application bean depends on a bean that writes events. A service that only
+ * consumes events gets no warning.
  */
 public final class RelayReminder implements SmartInitializingSingleton {
 

@@ -18,7 +18,9 @@ import org.springframework.util.ObjectUtils;
 /**
  * Reads the settings of Spring Cloud Stream's Kafka binders. The embedded relay connects to Kafka
  * with the settings of the application's producers, and normally takes them from a producer
- * factory. A binder, however, creates its producer factory only at its first send. The relay cannot wait for that send. The outbox may still have records from the application's previous run, and the relay has to publish them even if the application sends nothing new.
+ * factory. A binder, however, creates its producer factory only at its first send. The relay cannot
+ * wait for that send. The outbox may still have records from the application's previous run, and
+ * the relay has to publish them even if the application sends nothing new.
  */
 final class Binders {
 

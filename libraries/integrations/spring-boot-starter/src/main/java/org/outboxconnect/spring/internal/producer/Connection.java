@@ -42,8 +42,11 @@ record Connection(String name, Map<String, Object> settings) {
 
   /**
    * Returns the TLS and SASL settings.
- *
- * <p>The relay connects to Kafka with the settings of one of the application's producers, and {@link ReplacedProducer} chooses that producer. Among producers that use the same brokers, it prefers the one with the most TLS and SASL settings. That producer is the most likely to have every setting that the brokers require.
+   *
+   * <p>The relay connects to Kafka with the settings of one of the application's producers, and
+   * {@link ReplacedProducer} chooses that producer. Among producers that use the same brokers, it
+   * prefers the one with the most TLS and SASL settings. That producer is the most likely to have
+   * every setting that the brokers require.
    */
   Map<String, String> security() {
     Map<String, String> security = new HashMap<>();

@@ -62,7 +62,10 @@ final class OutboxTopics {
   }
 
   /**
-   * Keeps a retry topic from being captured, even if it matches a pattern in {@code outbox.kafka.topics}. A retry topic is one to which Spring Kafka sends the records that a listener has to process again. This method throws if the property lists the topic by its exact name.
+   * Keeps a retry topic from being captured, even if it matches a pattern in {@code
+   * outbox.kafka.topics}. A retry topic is one to which Spring Kafka sends the records that a
+   * listener has to process again. This method throws if the property lists the topic by its exact
+   * name.
    *
    * <p>By default, the outbox gives each record a new event ID. If a retry went through the outbox,
    * the inbox would take it for a new event, so the original event could be applied twice.

@@ -34,9 +34,13 @@ public final class ProducerAutoConfiguration {
 
   /**
    * Passes the producer factories of Spring Cloud Stream's bindings to {@link ProducerHooks}, so
-   * that their producers also use the outbox for the listed topics. Spring Cloud Stream supplies the factories by calling the {@code ClientFactoryCustomizer} bean below.
- *
- * <p>A binder that is configured with its own environment runs in a separate application context, which needs the customizer bean too. The file {@code META-INF/shared.beans} therefore lists the customizer's type. That entry makes Spring Cloud Stream share the bean with the binder's context.
+   * that their producers also use the outbox for the listed topics. Spring Cloud Stream supplies
+   * the factories by calling the {@code ClientFactoryCustomizer} bean below.
+   *
+   * <p>A binder that is configured with its own environment runs in a separate application context,
+   * which needs the customizer bean too. The file {@code META-INF/shared.beans} therefore lists the
+   * customizer's type. That entry makes Spring Cloud Stream share the bean with the binder's
+   * context.
    */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(

@@ -103,7 +103,8 @@ record ProducerChecks(ProducerHooks hooks, ConfigurableApplicationContext contex
 
   /**
    * Returns the reason why this producer's records cannot go through the outbox, or an empty result
-   * if they can. For example, the producer may have a setting that the relay does not support. Such a setting matters because the relay sends the records to Kafka in place of the producer.
+   * if they can. For example, the producer may have a setting that the relay does not support. Such
+   * a setting matters because the relay sends the records to Kafka in place of the producer.
    */
   static Optional<String> refusal(Connection producer, Consumer<Connection> furtherCheck) {
     try {

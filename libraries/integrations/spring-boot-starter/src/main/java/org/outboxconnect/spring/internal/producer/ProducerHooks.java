@@ -32,7 +32,9 @@ import org.springframework.util.ReflectionUtils;
  * to add a {@link Routing} to it. The factory's producers then write a record to the outbox instead
  * of Kafka if its topic is listed in {@code outbox.kafka.topics}.
  *
- * <p>The relay later publishes those records on behalf of the producers, so it connects to Kafka with the settings of one of them. This class collects the settings of all producers, and {@link ReplacedProducer} chooses which of them the relay uses.
+ * <p>The relay later publishes those records on behalf of the producers, so it connects to Kafka
+ * with the settings of one of them. This class collects the settings of all producers, and {@link
+ * ReplacedProducer} chooses which of them the relay uses.
  */
 public final class ProducerHooks implements BeanPostProcessor {
   private final ConfigurableApplicationContext context;
@@ -133,8 +135,9 @@ public final class ProducerHooks implements BeanPostProcessor {
   /**
    * Adds a {@link Routing} to a factory as its first post-processor. The application's
    * post-processors then wrap the routing, and so also see the sends that go to the outbox.
- *
- * <p>This method skips a factory that is only a scoped proxy. Spring creates each real factory behind the proxy as a bean, and that bean is hooked when it is created.
+   *
+   * <p>This method skips a factory that is only a scoped proxy. Spring creates each real factory
+   * behind the proxy as a bean, and that bean is hooked when it is created.
    */
   synchronized <K, V> void hook(ProducerFactory<K, V> factory, String name) {
     if (factory instanceof ScopedObject

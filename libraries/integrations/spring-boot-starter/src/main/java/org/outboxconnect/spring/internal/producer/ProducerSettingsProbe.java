@@ -17,7 +17,11 @@ import org.springframework.kafka.core.ProducerFactory;
  * records. It is registered as an interceptor only because a new producer passes its settings to
  * each of its interceptors.
  *
- * <p>{@link Routing} is a post-processor of the producer factory. It wraps each new producer, and needs that producer's settings. It cannot simply read them from the factory. A {@code KafkaTemplate} that overrides settings creates its producers from a copy of the factory, and the copy shares the original factory's {@code Routing}. That {@code Routing} refers only to the original factory, whose settings lack the overrides.
+ * <p>{@link Routing} is a post-processor of the producer factory. It wraps each new producer, and
+ * needs that producer's settings. It cannot simply read them from the factory. A {@code
+ * KafkaTemplate} that overrides settings creates its producers from a copy of the factory, and the
+ * copy shares the original factory's {@code Routing}. That {@code Routing} refers only to the
+ * original factory, whose settings lack the overrides.
  */
 public final class ProducerSettingsProbe implements ProducerInterceptor<Object, Object> {
   private static final String KEY = ProducerConfig.INTERCEPTOR_CLASSES_CONFIG;
@@ -43,7 +47,9 @@ public final class ProducerSettingsProbe implements ProducerInterceptor<Object, 
   }
 
   /**
-   * Returns the settings of the producer that this thread has just created, and forgets them. In the returned settings, {@code interceptor.classes} does not list this class. The result is null if the producer was created without this interceptor.
+   * Returns the settings of the producer that this thread has just created, and forgets them. In
+   * the returned settings, {@code interceptor.classes} does not list this class. The result is null
+   * if the producer was created without this interceptor.
    */
   static @Nullable Map<String, Object> take() {
     Map<String, Object> settings = LAST.get();

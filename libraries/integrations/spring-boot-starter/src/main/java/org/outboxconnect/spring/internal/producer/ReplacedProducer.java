@@ -21,7 +21,10 @@ import org.springframework.util.function.SingletonSupplier;
  * Decides which of the application's Kafka producers supplies the brokers and the security settings
  * with which the relay connects. Thread-safe.
  *
- * <p>The <i>listed topics</i> are the topics in {@code outbox.kafka.topics}. When the application sends a record to a listed topic, the record goes to the outbox, and the relay publishes it in the producer's place. The relay can send to only one cluster. If the producers use several clusters, {@code spring.kafka.bootstrap-servers} names the relay's cluster.
+ * <p>The <i>listed topics</i> are the topics in {@code outbox.kafka.topics}. When the application
+ * sends a record to a listed topic, the record goes to the outbox, and the relay publishes it in
+ * the producer's place. The relay can send to only one cluster. If the producers use several
+ * clusters, {@code spring.kafka.bootstrap-servers} names the relay's cluster.
  *
  * <p>In this class, a producer's security settings are called its <i>login</i>.
  */
@@ -84,11 +87,13 @@ final class ReplacedProducer implements RelayConnection {
     }
     candidates.sort(Comparator.comparing(other -> !other.security().equals(configured.security())));
     synchronized (this) {
-      // If a bean has sent a record during startup, a producer may already have been chosen. Keep only the candidates that use the same cluster as that producer.
+      // If a bean has sent a record during startup, a producer may already have been chosen. Keep
+      // only the candidates that use the same cluster as that producer.
       candidates.removeIf(other -> !isOnCluster(other));
       candidates.forEach(each -> logins.put(each.name(), each.security()));
       candidates.forEach(this::offer);
-      // A producer that sends only to listed topics can work without a login, because its records go
+      // A producer that sends only to listed topics can work without a login, because its records
+      // go
       // to the outbox instead of Kafka. The relay, however, does connect to Kafka. So if the chosen
       // producer has no login, use the login from the spring.kafka properties.
       Connection best = chosen;
@@ -136,9 +141,9 @@ final class ReplacedProducer implements RelayConnection {
   }
 
   /**
-   * Updates the relay's connection settings from a producer that sends a record to a listed topic. This is needed
-   * because the settings of the producer's factory, such as its credentials, may have been
-   * refreshed or updated since startup.
+   * Updates the relay's connection settings from a producer that sends a record to a listed topic.
+   * This is needed because the settings of the producer's factory, such as its credentials, may
+   * have been refreshed or updated since startup.
    */
   synchronized void follow(Connection producer, Connection factory) {
     Connection current = chosen;
@@ -165,7 +170,9 @@ final class ReplacedProducer implements RelayConnection {
   }
 
   /**
-   * Whether the chosen login is only a guess: no producer with that login has sent to a listed topic, and it is not the login of {@code spring.kafka}. Such a login may belong to a producer that sends only to other topics, and so may lack the permission to write to the listed topics.
+   * Whether the chosen login is only a guess: no producer with that login has sent to a listed
+   * topic, and it is not the login of {@code spring.kafka}. Such a login may belong to a producer
+   * that sends only to other topics, and so may lack the permission to write to the listed topics.
    */
   private boolean isGuess(Connection current) {
     return !isConfirmed && !current.security().equals(properties.obtain().security());

@@ -72,7 +72,10 @@ record Routing<K, V>(ProducerFactory<K, V> factory, ProducerHooks hooks)
     }
 
     /**
-     * Returns the producer that writes to the outbox. Creating it fails if the application's producer has settings that the outbox does not support. Such settings must not cause an error as long as the application's producer sends to no topic in {@code outbox.kafka.topics}. The outbox's producer is therefore created only at the first send to such a topic.
+     * Returns the producer that writes to the outbox. Creating it fails if the application's
+     * producer has settings that the outbox does not support. Such settings must not cause an error
+     * as long as the application's producer sends to no topic in {@code outbox.kafka.topics}. The
+     * outbox's producer is therefore created only at the first send to such a topic.
      */
     private synchronized Producer<K, V> outbox() throws SQLException {
       try {
@@ -109,7 +112,9 @@ record Routing<K, V>(ProducerFactory<K, V> factory, ProducerHooks hooks)
    * overrides settings creates its producers from a copy of the factory, whereas {@code factory} is
    * the original.
    *
-   * @param used the serializer class that the producer's settings name. Kafka adds the class to those settings even if the producer was given a serializer instance instead of a class name.
+   * @param used the serializer class that the producer's settings name. Kafka adds the class to
+   *     those settings even if the producer was given a serializer instance instead of a class
+   *     name.
    */
   private static <T> @Nullable Serializer<T> verified(
       @Nullable Serializer<T> serializer, @Nullable Object used) {

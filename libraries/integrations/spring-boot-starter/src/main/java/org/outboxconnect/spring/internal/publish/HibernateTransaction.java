@@ -17,9 +17,13 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * Observes Hibernate's side of a Spring transaction. During Spring's commit, Hibernate flushes the
- * session and runs callbacks of its own before it commits. After the flush and the callbacks, but still before Hibernate commits, this class runs the <i>last check</i>. That check throws if the transaction must not commit, for example because one of the transaction's events could not be written.
+ * session and runs callbacks of its own before it commits. After the flush and the callbacks, but
+ * still before Hibernate commits, this class runs the <i>last check</i>. That check throws if the
+ * transaction must not commit, for example because one of the transaction's events could not be
+ * written.
  *
- * <p>This class also notes whether the transaction has committed or rolled back. The class needs Hibernate on the class path.
+ * <p>This class also notes whether the transaction has committed or rolled back. The class needs
+ * Hibernate on the class path.
  */
 final class HibernateTransaction implements TransactionObserver {
   private final TransactionCoordinator coordinator;

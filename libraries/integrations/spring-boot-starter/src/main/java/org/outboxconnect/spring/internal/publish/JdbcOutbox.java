@@ -89,7 +89,12 @@ final class JdbcOutbox implements Outbox, RecordStore {
       separate.run(
           dataSource,
           connection -> {
-            // The event comes from a Kafka send that has not joined the application's transaction, so it is written in a separate transaction. Do not lock the aggregate here, even if outbox.lock-aggregates is set. The separate transaction changes no application data, so it has no change whose commit order the lock would protect. Taking the lock could also deadlock, because a transaction that holds the lock may be waiting for the Kafka send to complete.
+            // The event comes from a Kafka send that has not joined the application's transaction,
+            // so it is written in a separate transaction. Do not lock the aggregate here, even if
+            // outbox.lock-aggregates is set. The separate transaction changes no application data,
+            // so it has no change whose commit order the lock would protect. Taking the lock could
+            // also deadlock, because a transaction that holds the lock may be waiting for the Kafka
+            // send to complete.
             writer.withoutLocks((type, id) -> true).append(connection, event);
             if (relay != null) {
               afterCommit.add(relay.afterCommitOn(connection));
@@ -125,7 +130,12 @@ final class JdbcOutbox implements Outbox, RecordStore {
     onConnection(
         dataSource,
         connection -> {
-          // Refuse a transaction that Spring regards as read-only. OutboxWriter has its own check, but relies on Connection.isReadOnly(), which can be wrong with a LazyConnectionDataSourceProxy. That proxy fetches the real connection at the first statement, and can take it from a separate DataSource for read-only transactions. The proxy does not call setReadOnly() on a connection from that DataSource, so isReadOnly() can return false after the first statement.
+          // Refuse a transaction that Spring regards as read-only. OutboxWriter has its own check,
+          // but relies on Connection.isReadOnly(), which can be wrong with a
+          // LazyConnectionDataSourceProxy. That proxy fetches the real connection at the first
+          // statement, and can take it from a separate DataSource for read-only transactions. The
+          // proxy does not call setReadOnly() on a connection from that DataSource, so isReadOnly()
+          // can return false after the first statement.
           if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()
               && (SqlMigrator.supports(connection) || !connection.isReadOnly())) {
             throw new IllegalTransactionStateException(

@@ -90,7 +90,9 @@ final class R2dbcOutbox implements ReactiveOutbox {
         .flatMap(
             transaction ->
                 ConnectionFactoryUtils.getConnection(connections)
-                    // Require an open transaction. Unlike JDBC's getAutoCommit(), isAutoCommit() shows the server's state: it is false only while the server has a transaction open.
+                    // Require an open transaction. Unlike JDBC's getAutoCommit(), isAutoCommit()
+                    // shows the server's state: it is false only while the server has a transaction
+                    // open.
                     .filter(connection -> !connection.isAutoCommit())
                     .flatMap(connection -> write(transaction, connection, converter.of(events))))
         .switchIfEmpty(Mono.error(Events::noTransaction));
@@ -117,7 +119,9 @@ final class R2dbcOutbox implements ReactiveOutbox {
               return Flux.fromIterable(
                   observation.map(current -> current.scoped(commands)).orElseGet(commands));
             })
-        // If the writer keeps large payloads in an external store, building the commands can upload a payload. Build them on another thread in that case, so that the upload does not block the driver's event loop.
+        // If the writer keeps large payloads in an external store, building the commands can upload
+        // a payload. Build them on another thread in that case, so that the upload does not block
+        // the driver's event loop.
         .subscribeOn(uploads ? Schedulers.boundedElastic() : Schedulers.immediate())
         .collectList()
         .flatMapMany(commands -> run(connection, commands))

@@ -36,7 +36,9 @@ final class RouteGuard {
   void publish(Runnable statements) {
     if (!hasStatement && selectedByEvent == null) {
       Optional<Object> target = DataSources.currentTarget(router);
-      // A router that balances load can select another database each time, so this guard cannot check it. To detect such a router, ask a second time. If the answers differ, remember no database, which turns the check off.
+      // A router that balances load can select another database each time, so this guard cannot
+      // check it. To detect such a router, ask a second time. If the answers differ, remember no
+      // database, which turns the check off.
       selectedByEvent =
           target.equals(DataSources.currentTarget(router)) ? target.orElse(null) : null;
     }

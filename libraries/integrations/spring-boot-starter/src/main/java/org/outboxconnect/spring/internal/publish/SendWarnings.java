@@ -7,9 +7,12 @@ import java.util.concurrent.CompletableFuture;
 import org.outboxconnect.client.internal.CallSites;
 
 /**
- * Logs warnings if the application seems to assume that a record is in Kafka once its send has completed. An instance watches one transaction.
+ * Logs warnings if the application seems to assume that a record is in Kafka once its send has
+ * completed. An instance watches one transaction.
  *
- * <p>That assumption is wrong for a send through the outbox. Such a send completes as soon as its record is written to the outbox. The send's callback therefore runs inside the transaction, and a rollback can still discard the record.
+ * <p>That assumption is wrong for a send through the outbox. Such a send completes as soon as its
+ * record is written to the outbox. The send's callback therefore runs inside the transaction, and a
+ * rollback can still discard the record.
  */
 final class SendWarnings {
 
@@ -33,10 +36,14 @@ final class SendWarnings {
    * Warns after a rollback if the application may not know that the rollback has discarded its
    * Kafka records. There are two such cases.
    *
-   * <p>In the first case, {@code hasFailed} is true, which means that an exception has marked the transaction as rollback-only. The application has nevertheless called {@code commit}. That call shows that the exception did not reach the code that began the transaction.
+   * <p>In the first case, {@code hasFailed} is true, which means that an exception has marked the
+   * transaction as rollback-only. The application has nevertheless called {@code commit}. That call
+   * shows that the exception did not reach the code that began the transaction.
    *
    * <p>In the second case, the transaction was suspended after a send, for example for a method
-   * with {@code REQUIRES_NEW}. That method may have marked the records as sent in the application's own tables. The method had its own transaction, so the rollback discards the records but leaves them marked as sent.
+   * with {@code REQUIRES_NEW}. That method may have marked the records as sent in the application's
+   * own tables. The method had its own transaction, so the rollback discards the records but leaves
+   * them marked as sent.
    */
   void afterRollback(boolean hasFailed) {
     if (hasFailed && StackWalker.getInstance().walk(all -> all.anyMatch(SendWarnings::commits))) {

@@ -65,7 +65,11 @@ final class SeparateTransaction {
   }
 
   /**
-   * Takes a connection from the pool, in addition to any that this thread already holds. <p>The pool is deadlocked if all its connections belong to threads that wait for an additional connection. If this thread would cause that deadlock by waiting too, this method throws instead of waiting. The calling thread can then release its connections, so that the other threads can
+   * Takes a connection from the pool, in addition to any that this thread already holds.
+   *
+   * <p>The pool is deadlocked if all its connections belong to threads that wait for an additional
+   * connection. If this thread would cause that deadlock by waiting too, this method throws instead
+   * of waiting. The calling thread can then release its connections, so that the other threads can
    * continue.
    */
   private Connection borrow(DataSource source) throws SQLException {
@@ -120,7 +124,9 @@ final class SeparateTransaction {
 
   /**
    * Counts the connections of this data source that the thread holds. The result is 0 for a routing
-   * data source or a {@link LazyConnectionDataSourceProxy}. A routing data source hides which pool a connection is from, and the proxy hides whether a connection has been taken from the pool yet.
+   * data source or a {@link LazyConnectionDataSourceProxy}. A routing data source hides which pool
+   * a connection is from, and the proxy hides whether a connection has been taken from the pool
+   * yet.
    */
   private static int heldConnections(DataSource source) {
     if (DataSources.router(source).isPresent()

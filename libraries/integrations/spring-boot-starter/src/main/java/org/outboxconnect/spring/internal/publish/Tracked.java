@@ -60,7 +60,9 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   @Nullable SendWarnings warnings; // null until the transaction sends a Kafka record
 
   /**
-   * Whether the last check has begun, and will not run again. If an event cannot be written after that point, no check is left to refuse the commit. The only way to prevent the commit is then to abort the transaction in the database.
+   * Whether the last check has begun, and will not run again. If an event cannot be written after
+   * that point, no check is left to refuse the commit. The only way to prevent the commit is then
+   * to abort the transaction in the database.
    */
   boolean isPastLastCheck;
 
@@ -94,7 +96,11 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   Tracked(TransactionExecution transaction, PlatformTransactionManager manager) {
     this.execution = transaction;
     this.manager = manager;
-    // Collect the thread's resources that no other tracked transaction owns. Also include the resource on which the manager has begun this transaction, even if that resource still has another owner. For example, a JPA transaction that has ended can leave its connection bound to the thread, and then still counts as the connection's owner. The JDBC transaction manager nevertheless uses that connection for its new transaction.
+    // Collect the thread's resources that no other tracked transaction owns. Also include the
+    // resource on which the manager has begun this transaction, even if that resource still has
+    // another owner. For example, a JPA transaction that has ended can leave its connection bound
+    // to the thread, and then still counts as the connection's owner. The JDBC transaction manager
+    // nevertheless uses that connection for its new transaction.
     Object begun =
         manager instanceof ResourceTransactionManager own
             ? TransactionSynchronizationManager.getResource(own.getResourceFactory())
@@ -160,7 +166,10 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Runs the Spring Boot starter's own statements, such as those that write an event. With a routing data source, a {@link RouteGuard} checks that the application's first statement is meant for the same database as the events that were written before it. This method tells that guard that the given statements are not the application's.
+   * Runs the Spring Boot starter's own statements, such as those that write an event. With a
+   * routing data source, a {@link RouteGuard} checks that the application's first statement is
+   * meant for the same database as the events that were written before it. This method tells that
+   * guard that the given statements are not the application's.
    */
   void runOwn(Runnable statements) {
     if (route == null) {
@@ -189,9 +198,13 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Marks the transaction for rollback because one of its events could not be written. The commit then throws.
- *
- * <p>Spring throws at the commit if a participant has set the rollback-only flag. If the code that began the transaction has set the flag, Spring rolls back without an exception. This method therefore joins the transaction as a participant, and sets the flag on the participant's {@code TransactionStatus}.
+   * Marks the transaction for rollback because one of its events could not be written. The commit
+   * then throws.
+   *
+   * <p>Spring throws at the commit if a participant has set the rollback-only flag. If the code
+   * that began the transaction has set the flag, Spring rolls back without an exception. This
+   * method therefore joins the transaction as a participant, and sets the flag on the participant's
+   * {@code TransactionStatus}.
    */
   void setRollbackOnly() {
     lacksEvent = true;
@@ -255,7 +268,10 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
       }
       lastCheck.run();
     } catch (UnexpectedRollbackException e) {
-      // Do not throw the UnexpectedRollbackException here. Spring would assume that the transaction is already rolled back, and Spring's cleanup of the connection would then commit it. Throw an IllegalStateException instead, and keep the original exception, so that reportRefusal can throw it after the rollback.
+      // Do not throw the UnexpectedRollbackException here. Spring would assume that the transaction
+      // is already rolled back, and Spring's cleanup of the connection would then commit it. Throw
+      // an IllegalStateException instead, and keep the original exception, so that reportRefusal
+      // can throw it after the rollback.
       refusal = e;
       throw new IllegalStateException(e.getMessage());
     } catch (AbortedTransactionException aborted) {
@@ -316,10 +332,11 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   /**
    * Notes that Spring is about to commit or roll back, and whether a participant has failed.
    *
-   * <p>{@link #hasReleased} needs to know whether this method was called, because the status that Spring passes to {@link
-   * #afterCompletion} does not prove that the transaction has ended. Suppose that a BEFORE_COMMIT
-   * callback throws UnexpectedRollbackException. Spring then reports a rollback that it has not
-   * performed. It also does not call this method, so {@code isCompleting} stays false. That tells {@link #hasReleased} that the transaction may still be open.
+   * <p>{@link #hasReleased} needs to know whether this method was called, because the status that
+   * Spring passes to {@link #afterCompletion} does not prove that the transaction has ended.
+   * Suppose that a BEFORE_COMMIT callback throws UnexpectedRollbackException. Spring then reports a
+   * rollback that it has not performed. It also does not call this method, so {@code isCompleting}
+   * stays false. That tells {@link #hasReleased} that the transaction may still be open.
    */
   @Override
   public void beforeCompletion() {

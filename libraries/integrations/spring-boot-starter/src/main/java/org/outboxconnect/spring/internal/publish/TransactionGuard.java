@@ -14,10 +14,13 @@ import org.springframework.transaction.UnexpectedRollbackException;
  * than PostgreSQL, a deadlock causes one too.
  *
  * <p>Suppose that the application catches the error of such a deadlock, and continues. Its next
- * statement begins a new database transaction, but Spring does not notice that. If the application then publishes an event, the event would commit without the changes that preceded the deadlock.
+ * statement begins a new database transaction, but Spring does not notice that. If the application
+ * then publishes an event, the event would commit without the changes that preceded the deadlock.
  *
  * <p>To detect that the original transaction has ended, the guard sets a <i>mark</i>. A mark is
- * something that disappears when its transaction ends, such as a savepoint. The mark has to be set before the transaction's first statement. If the mark is gone just before the commit, the guard makes the commit fail.
+ * something that disappears when its transaction ends, such as a savepoint. The mark has to be set
+ * before the transaction's first statement. If the mark is gone just before the commit, the guard
+ * makes the commit fail.
  */
 final class TransactionGuard {
 
@@ -36,7 +39,8 @@ final class TransactionGuard {
       mark = sql.isPresent() ? sql.get().dialect().markTransaction(connection) : () -> true;
     } catch (SQLException | RuntimeException e) {
       // The mark could not be set. Instead of throwing, use a mark that always reports that the
-      // transaction has ended. The commit then fails if the transaction publishes an event or writes to the inbox. Other transactions are unaffected, because they never check the mark.
+      // transaction has ended. The commit then fails if the transaction publishes an event or
+      // writes to the inbox. Other transactions are unaffected, because they never check the mark.
       mark = () -> false;
     }
   }
@@ -56,7 +60,9 @@ final class TransactionGuard {
       throw new UnexpectedRollbackException(
           "The transaction cannot commit, because a deadlock or a DDL statement has ended it early. A deadlock has undone what preceded it; DDL has committed that, including events. [Hint: let a deadlock end the transaction, and retry it as a whole; run DDL outside it]");
     }
-    // Checking the mark can remove it, because the check releases the savepoint. A second call of this method would then conclude that the transaction has ended. To prevent that, use a mark that is always intact from here on.
+    // Checking the mark can remove it, because the check releases the savepoint. A second call of
+    // this method would then conclude that the transaction has ended. To prevent that, use a mark
+    // that is always intact from here on.
     mark = () -> true;
   }
 

@@ -22,10 +22,12 @@ import org.springframework.util.ClassUtils;
  *
  * <p>After a commit or rollback, Spring runs callbacks, and still hands out the ended transaction's
  * connection to them. Whatever a callback writes on that connection is lost or commits separately.
- * The JDBC driver cannot tell that Spring's transaction has ended, so the Spring Boot starter asks this class
- * whether a transaction is still open.
+ * The JDBC driver cannot tell that Spring's transaction has ended, so the Spring Boot starter asks
+ * this class whether a transaction is still open.
  *
- * <p>If the outbox's data source needs it, this class also gives each transaction a guard. A {@link TransactionGuard} detects that the database has ended the transaction early. A {@link RouteGuard} keeps statements from running in the wrong database of a routing data source.
+ * <p>If the outbox's data source needs it, this class also gives each transaction a guard. A {@link
+ * TransactionGuard} detects that the database has ended the transaction early. A {@link RouteGuard}
+ * keeps statements from running in the wrong database of a routing data source.
  */
 final class TransactionTracker implements BeanPostProcessor {
   static final boolean HAS_HIBERNATE =
@@ -42,7 +44,10 @@ final class TransactionTracker implements BeanPostProcessor {
 
   /**
    * The transaction that has ended most recently on this thread. {@link Listener} removes a
-   * transaction from {@link #STACK} when it ends, but other transaction listeners can run afterwards, and must still be able to find the transaction. No callback follows those listeners, so this class has no opportunity to clear the reference. The reference is therefore weak.
+   * transaction from {@link #STACK} when it ends, but other transaction listeners can run
+   * afterwards, and must still be able to find the transaction. No callback follows those
+   * listeners, so this class has no opportunity to clear the reference. The reference is therefore
+   * weak.
    */
   private static final ThreadLocal<WeakReference<Tracked>> LAST_ENDED =
       ThreadLocal.withInitial(() -> new WeakReference<>(null));
@@ -68,10 +73,14 @@ final class TransactionTracker implements BeanPostProcessor {
 
     /**
      * Makes each {@link TransactionGuard} set its mark before a nested transaction begins.
- *
- * <p>A guard's mark is something that disappears when the database transaction ends, such as a savepoint. If the mark is missing at the commit, the guard concludes that the database has ended the transaction early.
- *
- * <p>Spring implements a nested transaction with a savepoint of its own. Suppose that the guard set its mark after Spring's savepoint. A rollback of the nested transaction would then remove the mark, although the outer transaction is still open.
+     *
+     * <p>A guard's mark is something that disappears when the database transaction ends, such as a
+     * savepoint. If the mark is missing at the commit, the guard concludes that the database has
+     * ended the transaction early.
+     *
+     * <p>Spring implements a nested transaction with a savepoint of its own. Suppose that the guard
+     * set its mark after Spring's savepoint. A rollback of the nested transaction would then remove
+     * the mark, although the outer transaction is still open.
      */
     @Override
     public void beforeBegin(TransactionExecution transaction) {
@@ -159,7 +168,8 @@ final class TransactionTracker implements BeanPostProcessor {
 
   /**
    * Returns this thread's open transaction on a resource factory, such as a {@code DataSource} or a
-   * {@code MongoDatabaseFactory}. Spring binds the factory's resource, such as a connection, to the thread. The result is the transaction that owns that resource.
+   * {@code MongoDatabaseFactory}. Spring binds the factory's resource, such as a connection, to the
+   * thread. The result is the transaction that owns that resource.
    */
   static Optional<Tracked> of(Object factory) {
     return ownerOf(TransactionSynchronizationManager.getResource(factory)).filter(Tracked::isOpen);
@@ -184,7 +194,8 @@ final class TransactionTracker implements BeanPostProcessor {
    */
   static Stream<Tracked> all() {
     Deque<Tracked> stack = STACK.get();
-    // Listener normally removes a completed transaction from the stack. After some failures, Spring does not call Listener, so remove completed transactions here too.
+    // Listener normally removes a completed transaction from the stack. After some failures, Spring
+    // does not call Listener, so remove completed transactions here too.
     stack.removeIf(each -> each.execution.isCompleted());
     return Stream.concat(
         stack.stream(),

@@ -42,7 +42,10 @@ public final class ManagedRelay implements SmartLifecycle, DisposableBean {
    * Starts the relay now, unless it has been started before.
    *
    * <p>An event can name its own topic instead of using the topic of its aggregate type. The outbox
-   * accepts such an event only if the topic is on a list that is stored in the database. The relay stores that list when it starts. But the application can publish an event with its own topic during startup, before Spring has started the relay. The Spring Boot starter then calls this method first, so that the list is stored before the event is written.
+   * accepts such an event only if the topic is on a list that is stored in the database. The relay
+   * stores that list when it starts. But the application can publish an event with its own topic
+   * during startup, before Spring has started the relay. The Spring Boot starter then calls this
+   * method first, so that the list is stored before the event is written.
    */
   public void startEarly() {
     if (!hasStarted.get() && !hasStarted.getAndSet(true)) {
@@ -110,7 +113,10 @@ public final class ManagedRelay implements SmartLifecycle, DisposableBean {
   }
 
   /**
-   * Returns an action that notes that this connection's database has received events, and wakes that database's relay. Run the action after committing a transaction that has published events on the connection. The action matters only to an application that has a database and a relay for each tenant; see {@link TenantRelays}.
+   * Returns an action that notes that this connection's database has received events, and wakes
+   * that database's relay. Run the action after committing a transaction that has published events
+   * on the connection. The action matters only to an application that has a database and a relay
+   * for each tenant; see {@link TenantRelays}.
    */
   public Runnable afterCommitOn(Connection connection) throws SQLException {
     String database = TenantRelays.databaseOf(connection);
@@ -118,7 +124,9 @@ public final class ManagedRelay implements SmartLifecycle, DisposableBean {
   }
 
   /**
-   * Returns the problems that keep the events in the tenants' databases from being published. The map has one entry for each affected tenant. It does not cover the application's default database.
+   * Returns the problems that keep the events in the tenants' databases from being published. The
+   * map has one entry for each affected tenant. It does not cover the application's default
+   * database.
    */
   public Map<String, String> tenantProblems() {
     return tenants.map(TenantRelays::problems).orElse(Map.of());

@@ -38,9 +38,11 @@ public final class ShutdownOrder implements ApplicationListener<ContextClosedEve
   static final String NAME = "outboxShutdownOrder";
 
   /**
-   * The bean types, grouped into layers. The beans of each layer need the beans of the layers that precede it in this list. Spring must therefore destroy the layers from last to first.
- *
- * <p>The senders have no layer of their own. They are registered as dependents of the {@code ShutdownOrder} bean, so Spring destroys them before that bean's layer.
+   * The bean types, grouped into layers. The beans of each layer need the beans of the layers that
+   * precede it in this list. Spring must therefore destroy the layers from last to first.
+   *
+   * <p>The senders have no layer of their own. They are registered as dependents of the {@code
+   * ShutdownOrder} bean, so Spring destroys them before that bean's layer.
    */
   private static final List<List<String>> LAYERS =
       List.of(

@@ -55,7 +55,9 @@ final class TenantRelays {
 
   /**
    * The databases that had already received events ({@link #written}) when the last search for new
-   * tenants began. Only these databases can be reported as having no relay. If a database received its first events after that search began, a report would be premature, because the next search may still start a relay for it.
+   * tenants began. Only these databases can be reported as having no relay. If a database received
+   * its first events after that search began, a report would be premature, because the next search
+   * may still start a relay for it.
    */
   private volatile Set<String> reviewed = Set.of();
 
@@ -64,7 +66,8 @@ final class TenantRelays {
 
   /**
    * One target of the router, with either its relay or the problem that keeps the relay from
-   * starting. A read replica needs no relay, so both {@code relay} and {@code problem} are null for it.
+   * starting. A read replica needs no relay, so both {@code relay} and {@code problem} are null for
+   * it.
    */
   private record Tenant(
       String key,

@@ -21,7 +21,9 @@ public final class PgOutput {
    */
   public static final long POSTGRES_EPOCH_MICROS = 946_684_800_000_000L;
 
-  /** The settings of a replication connection. They determine how the server writes values as text. */
+  /**
+   * The settings of a replication connection. They determine how the server writes values as text.
+   */
   public static final SessionSettings SESSION =
       SessionSettings.BASE.with("bytea_output", "hex").with("TimeZone", "UTC");
 

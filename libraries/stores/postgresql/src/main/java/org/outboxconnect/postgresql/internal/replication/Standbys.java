@@ -11,7 +11,12 @@ import org.outboxconnect.internal.standby.SynchronousStandbys;
 /**
  * Checks how much WAL has reached the standbys that can take over a slot after a failover.
  *
- * <p>Such a standby keeps a synchronized copy of the slot. Suppose that an event is moved from the slot into a table, for example by {@code outboxctl spill}, and that the slot then advances past the event. The standby's copy of the slot could advance too, before the standby has received the table's new row. If the standby were promoted at that moment, it would have the event neither in the slot nor in the table. The slot may therefore advance only after all of these standbys have received the row.
+ * <p>Such a standby keeps a synchronized copy of the slot. Suppose that an event is moved from the
+ * slot into a table, for example by {@code outboxctl spill}, and that the slot then advances past
+ * the event. The standby's copy of the slot could advance too, before the standby has received the
+ * table's new row. If the standby were promoted at that moment, it would have the event neither in
+ * the slot nor in the table. The slot may therefore advance only after all of these standbys have
+ * received the row.
  *
  * @param installation the quoted name of the schema in which Outbox Connect is installed
  */
@@ -32,7 +37,10 @@ public record Standbys(Connection primary, String installation, String slot) {
     return new SynchronousStandbys(names).matchesConnector() ? "local" : "on";
   }
 
-  /** Returns the primary's flushed LSN. All commits lie before this LSN, except asynchronous commits that have not been flushed yet. */
+  /**
+   * Returns the primary's flushed LSN. All commits lie before this LSN, except asynchronous commits
+   * that have not been flushed yet.
+   */
   public static long flushedLsn(Connection primary) throws SQLException {
     return Queries.one(primary, "SELECT pg_current_wal_flush_lsn() - '0/0'", row -> row.getLong(1));
   }
