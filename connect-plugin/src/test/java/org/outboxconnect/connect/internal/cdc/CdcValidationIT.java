@@ -147,8 +147,13 @@ class CdcValidationIT {
   }
 
   private static Map<String, String> errors(String... overrides) {
+    return errors(database.settings(overrides));
+  }
+
+  /** Returns the errors of Connect's validation, by key. */
+  static Map<String, String> errors(Map<String, String> settings) {
     return new OutboxCdcSource()
-        .validate(database.settings(overrides)).configValues().stream()
+        .validate(settings).configValues().stream()
             .filter(value -> !value.errorMessages().isEmpty())
             .collect(
                 Collectors.toMap(ConfigValue::name, value -> value.errorMessages().toString()));

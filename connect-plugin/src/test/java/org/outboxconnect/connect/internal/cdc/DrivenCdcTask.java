@@ -17,6 +17,7 @@ import org.apache.kafka.common.metrics.internals.PluginMetricsImpl;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.source.SourceTaskContext;
 import org.apache.kafka.connect.storage.OffsetStorageReader;
+import org.outboxconnect.connect.OutboxInterceptor;
 import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
 import org.outboxconnect.smt.OutboxMessage;
 import org.outboxconnect.smt.internal.message.ConvertedMessage;
@@ -52,6 +53,9 @@ public final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, Of
   DrivenCdcTask(Map<String, String> settings, Map<String, ?> offset) {
     this.settings = settings;
     this.storedOffset = offset == null ? null : new HashMap<>(offset);
+    if (settings.containsKey("producer.override.interceptor.classes")) {
+      new OutboxInterceptor().configure(Map.of()); // as the task's producer would
+    }
     task.initialize(this);
     task.start(settings);
   }

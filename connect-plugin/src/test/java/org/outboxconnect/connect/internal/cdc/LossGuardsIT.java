@@ -1,0 +1,216 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.outboxconnect.connect.internal.cdc.CdcValidationIT.errors;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Map;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.errors.ConnectException;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.postgres.QuarantinedEvents;
+import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.smt.internal.row.CapturedRow;
+import org.outboxconnect.smt.internal.row.OutboxTables;
+import org.outboxconnect.stack.postgres.PostgresServer;
+import org.outboxconnect.stack.process.Wait;
+
+/** The refusals and error paths that keep an event from being lost in rare situations. */
+@Tag("extended")
+class LossGuardsIT {
+
+  @AutoClose private final CdcDatabase database;
+
+  LossGuardsIT() throws SQLException {
+    database = new CdcDatabase();
+  }
+
+  @Test
+  void should_keep_a_held_event_that_cannot_be_rebuilt_and_release_other_aggregates()
+      throws Exception {
+    parkOneGoodAndOneDamagedEvent();
+    database.run("SELECT outbox_release(array_agg(event_id)) FROM outbox_held");
+
+    try (DrivenCdcTask task = new DrivenCdcTask(parking())) {
+      task.pollUntil(() -> database.texts("SELECT 1 FROM outbox_held").size() == 1);
+
+      assertThat(aggregatesSentBy(task)).containsExactly("second");
+      assertThat(database.texts("SELECT state || ' ' || reason FROM outbox_held"))
+          .containsExactly("parked IllegalArgumentException");
+    }
+  }
+
+  @Test
+  void should_skip_the_automatic_retry_of_an_event_that_cannot_be_rebuilt() throws Exception {
+    parkOneGoodAndOneDamagedEvent();
+    database.run("UPDATE outbox_held SET is_refused = true, reason = 'chain-failure'");
+
+    try (DrivenCdcTask task = new DrivenCdcTask(parking())) {
+      task.pollUntil(() -> database.texts("SELECT 1 FROM outbox_held").size() == 1);
+
+      assertThat(aggregatesSentBy(task)).containsExactly("second");
+      assertThat(database.texts("SELECT state FROM outbox_held")).containsExactly("parked");
+    }
+  }
+
+  private static Stream<String> aggregatesSentBy(DrivenCdcTask task) {
+    return task.events.stream()
+        .map(event -> ((Struct) event.value()).getStruct("after").getString("aggregate_id"));
+  }
+
+  /** Leaves two parked events. The first has unreadable columns, and the second can be sent. */
+  private void parkOneGoodAndOneDamagedEvent() throws Exception {
+    parkTwoEvents();
+    database.run(
+        "UPDATE outbox_held SET column_types[1] = 'UNKNOWN' WHERE 'first' = ANY (column_texts)");
+  }
+
+  private void parkTwoEvents() throws Exception {
+    String write = "SELECT outbox_write('order', '%s', 'Placed', to_jsonb(repeat('x', 5000)))";
+    database.run(write.formatted("first"), write.formatted("second"));
+    Map<String, String> strict = parking();
+    strict.put("transforms.guard.payload.max.bytes", "4096");
+    String end = database.texts("SELECT pg_current_wal_lsn()").get(0);
+    String passed = "SELECT 1 FROM pg_replication_slots WHERE confirmed_flush_lsn > '%s'";
+    try (DrivenCdcTask task = new DrivenCdcTask(strict)) {
+      task.pollUntil(() -> database.has(passed.formatted(end)));
+    }
+    assertThat(database.texts("SELECT state FROM outbox_held")).containsExactly("parked", "parked");
+  }
+
+  @Test
+  void should_reject_another_policy_while_events_are_held() throws Exception {
+    Map<String, String> failing = parking();
+    failing.put("transforms.guard.on.violation", "fail");
+    assertThat(errors(failing)).isEmpty();
+
+    parkTwoEvents();
+
+    assertThat(errors(failing).get("transforms.guard.on.violation")).contains("keep park");
+  }
+
+  @Test
+  void should_reject_parking_for_a_role_that_may_not_hold_events() throws Exception {
+    database.run("REVOKE ALL ON FUNCTION outbox_cdc_hold FROM outbox_relay");
+
+    assertThat(errors(parking()).get("transforms.guard.on.violation")).contains("1_roles.sql");
+  }
+
+  @Test
+  void should_reject_the_time_header_until_the_publication_has_its_column() throws Exception {
+    String key = "transforms.guard.created.at.header";
+    Map<String, String> settings = parking();
+    settings.put(key, "true");
+    database.run(
+        "ALTER PUBLICATION outbox DROP TABLE outbox",
+        "ALTER PUBLICATION outbox ADD TABLE outbox (id, aggregate_type, aggregate_id, event_type, payload, headers)");
+
+    String error = errors(settings).get(key);
+    database.run(error.substring(error.indexOf("BEGIN"), error.indexOf("COMMIT")) + "COMMIT");
+
+    assertThat(errors(settings)).isEmpty();
+  }
+
+  @Test
+  void should_forbid_spilling_a_column_that_only_debezium_converts() throws Exception {
+    database.run(
+        "ALTER TABLE outbox ADD amount numeric(8, 2)",
+        "ALTER PUBLICATION outbox SET TABLE outbox, outbox_heartbeat");
+
+    assertThat(spillObstacle()).isNull();
+    assertThat(
+            spillObstacle("transforms.outbox.table.fields.additional.placement", "amount:header"))
+        .contains("column \"amount\"");
+  }
+
+  @Test
+  void should_forbid_spilling_past_a_post_processor() throws Exception {
+    assertThat(
+            spillObstacle(
+                "post.processors", "again",
+                "post.processors.again.type",
+                    "io.debezium.processors.reselect.ReselectColumnsPostProcessor"))
+        .contains("post.processors");
+  }
+
+  @Test
+  void should_forbid_spilling_a_slot_that_two_installations_share() throws Exception {
+    try (Connection connection = database.connect()) {
+      CdcDatabase.run(connection, "CREATE SCHEMA second", "SET search_path = second");
+      SchemaScripts.OUTBOX.apply(connection);
+      SchemaScripts.ROLES.apply(connection);
+    }
+    database.run(
+        "GRANT %s TO relay".formatted(database.texts("SELECT second.outbox_role('relay')").get(0)),
+        "ALTER PUBLICATION outbox ADD TABLE second.outbox, second.outbox_heartbeat");
+
+    assertThat(spillObstacle()).contains("several schemas");
+  }
+
+  private String spillObstacle(String... settings) throws Exception {
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings(settings))) {
+      task.await(0);
+    }
+    return database.texts("SELECT obstacle FROM outbox_spills").get(0);
+  }
+
+  @Test
+  void should_not_report_a_quarantined_event_as_stored_before_the_standbys_have_it()
+      throws Exception {
+    CapturedRow row = new OutboxTables().insertedBy(DecodedOutbox.event()).orElseThrow();
+    var events = new QuarantinedEvents(new CdcConfig(database.settings()));
+    database.run("SELECT pg_create_physical_replication_slot('standby', true)");
+    database.server().set("synchronized_standby_slots", "standby");
+    try {
+      FutureTask<Void> outcome = new FutureTask<>(() -> events.keep(row), null);
+      Thread task = new Thread(outcome);
+      task.start();
+      Wait.require(
+          "a check of the standbys",
+          DrivenCdcTask.TIMEOUT,
+          () ->
+              database.has(
+                  "SELECT 1 FROM pg_stat_activity WHERE usename = 'relay' AND query LIKE '%standby_behind%'"));
+      task.interrupt();
+
+      assertThatThrownBy(() -> outcome.get(1, TimeUnit.MINUTES))
+          .cause()
+          .isInstanceOf(ConnectException.class)
+          .hasMessageContainingAll("Cannot store", "08006");
+    } finally {
+      database.server().set("synchronized_standby_slots", "");
+    }
+
+    events.keep(row);
+    assertThat(database.texts("SELECT event_id FROM outbox_quarantined"))
+        .containsExactly(DecodedOutbox.EVENT_ID);
+  }
+
+  @Test
+  void should_refuse_to_relay_from_a_standby() throws Exception {
+    try (PostgresServer standby = database.server().startStandby()) {
+      Map<String, String> settings = database.settings("database.port", "" + standby.port());
+
+      assertThat(errors(settings).values()).anyMatch(error -> error.contains("is a standby"));
+    }
+  }
+
+  private Map<String, String> parking() {
+    return database.settings(
+        "producer.override.interceptor.classes", "org.outboxconnect.connect.OutboxInterceptor",
+        "transforms", "guard,outbox",
+        "transforms.guard.type", "org.outboxconnect.smt.OutboxGuard",
+        "transforms.guard.on.violation", "park",
+        "transforms.outbox.table.field.event.key", "aggregate_id",
+        "transforms.outbox.route.by.field", "aggregate_type",
+        "transforms.outbox.route.topic.replacement", "${routedByValue}.events");
+  }
+}
