@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -97,6 +98,33 @@ abstract class AnySqlDatabaseIT {
     }
     assertThat(database.effects()).isEmpty();
     assertThat(database.texts("SELECT payload FROM outbox")).containsExactly("1");
+  }
+
+  @Test
+  @Tag("extended")
+  void should_roll_back_the_change_when_the_driver_throws_an_unchecked_exception()
+      throws Exception {
+    try (Connection connection = database.begin("")) {
+      TestDatabase.effect(connection, "changed");
+      assertThatThrownBy(() -> writer.append(failingToInsert(connection), event("a", "1")))
+          .hasMessage("a fault of the driver");
+      connection.commit();
+    }
+    assertThat(database.effects()).isEmpty();
+  }
+
+  private static Connection failingToInsert(Connection connection) {
+    return (Connection)
+        Proxy.newProxyInstance(
+            AnySqlDatabaseIT.class.getClassLoader(),
+            new Class<?>[] {Connection.class},
+            (self, method, arguments) -> {
+              if (method.getName().equals("prepareStatement")
+                  && arguments[0].toString().contains("INSERT INTO")) {
+                throw new IllegalStateException("a fault of the driver");
+              }
+              return method.invoke(connection, arguments);
+            });
   }
 
   @Test
