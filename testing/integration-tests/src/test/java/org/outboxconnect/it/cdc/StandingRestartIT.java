@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -65,7 +66,7 @@ class StandingRestartIT {
         () -> linesInLogs("Failed to start task") >= failedBefore + 2);
     Files.delete(outage);
 
-    awaitLaterEvent();
+    awaitEvent("later");
   }
 
   @ParameterizedTest
@@ -86,7 +87,7 @@ class StandingRestartIT {
 
     assertThat(linesInLogs("Creating task")).isEqualTo(tasks);
     PIPELINE.rest().resume(CONNECTOR);
-    awaitLaterEvent();
+    awaitEvent("later");
   }
 
   @ParameterizedTest
@@ -101,6 +102,10 @@ class StandingRestartIT {
     Wait.require(
         "its worker", GENEROUS, () -> PIPELINE.rest().status("idle").state().equals("STOPPED"));
     PIPELINE.create(connector(preset));
+    // Connect can stop a new task at once, and restart it in another rebalance. A kill during that
+    // rebalance would leave the task stopped until the takeover, so wait until the task relays.
+    PIPELINE.run("SELECT outbox_append('%s', 'early', 'Made', '{}'::jsonb)".formatted(type));
+    awaitEvent("early");
     String id = status().workerId();
     assertThat(status().tasks().get(0).workerId()).isNotEqualTo(id);
     ConnectWorker owner =
@@ -110,13 +115,33 @@ class StandingRestartIT {
             .orElseThrow();
 
     owner.kill();
-    failTask();
-    PIPELINE.awaitFailure();
-    assertThat(status().workerId()).isEqualTo(id);
+    try {
+      failTask();
+      PIPELINE.awaitFailure();
+      assertThat(status().workerId()).isEqualTo(id);
 
-    awaitLaterEvent();
-    PIPELINE.rest().delete("idle");
-    owner.start();
+      awaitEvent("later");
+    } finally {
+      PIPELINE.rest().delete("idle");
+      owner.start();
+    }
+  }
+
+  @Test
+  void should_send_the_event_again_if_a_polling_task_could_not_park_it() throws Exception {
+    PIPELINE.create(connector(POLLING));
+    PIPELINE.run("ALTER TABLE outbox_parked ADD CONSTRAINT rejects_all CHECK (false) NOT VALID");
+    try {
+      failTask();
+      Wait.require("the failure to park", GENEROUS, () -> linesInLogs("Cannot park the") > 0);
+    } finally {
+      PIPELINE.run("ALTER TABLE outbox_parked DROP CONSTRAINT rejects_all");
+    }
+
+    awaitEvent("later");
+    String parked =
+        "SELECT aggregate_id FROM outbox WHERE id IN (SELECT event_id FROM outbox_parked) AND published_at IS NULL AND aggregate_type = '%s'";
+    assertThat(PIPELINE.watch(parked.formatted(type))).containsExactly("first");
   }
 
   private ConnectorFile connector(String preset) {
@@ -134,9 +159,9 @@ class StandingRestartIT {
         "SELECT outbox_append('%s', 'later', 'Made', '{}'::jsonb)".formatted(type));
   }
 
-  private void awaitLaterEvent() {
+  private void awaitEvent(String key) {
     try (TopicReader reader = PIPELINE.reader(type + ".events")) {
-      reader.awaitKey("later");
+      reader.awaitKey(key);
     }
   }
 
