@@ -15,8 +15,10 @@ END IF;
 SET LOCAL check_function_bodies = off;
 
 EXECUTE pg_catalog.replace($source$
--- Drops two functions if an earlier installation has left them behind. The uninstall script of release 0.6.0 and earlier
--- does not know these functions, so it does not remove them.
+-- Drops the functions inbox_installed_version and inbox_installed_objects if an earlier installation has left them behind.
+-- The uninstall script of release 0.6.0 and earlier does not know these functions, so it does not remove them. The block
+-- drops the functions only if the body of inbox_installed_version contains the text "SELECT 8 -- of Outbox Connect". The
+-- migration V8 put that text there, so the text identifies the function as ours.
 DO $block$
 BEGIN
   IF EXISTS (
@@ -28,6 +30,8 @@ BEGIN
 END
 $block$;
 
+-- Holds one row for each message (event) that a consumer has applied. The consumer inserts the row in the transaction that
+-- applies the message, so a conflict on the primary key shows that the message is a duplicate.
 CREATE TABLE inbox (
   consumer    text        NOT NULL,
   message_id  uuid        NOT NULL,
@@ -35,12 +39,13 @@ CREATE TABLE inbox (
 
   CONSTRAINT inbox_pkey PRIMARY KEY (consumer, message_id),
   CONSTRAINT inbox_consumer_not_blank CHECK (consumer COLLATE "C" ~ '[^[:space:]]')
--- Vacuum must not truncate the table. Truncation takes an exclusive lock, and a standby cancels queries to replay that
--- lock.
+-- Vacuum must not truncate the empty pages at the end of the table. Truncation takes an exclusive lock. A standby has to
+-- take the same lock when it replays the WAL, and cancels the queries that block that lock.
 ) WITH (vacuum_truncate = off, toast.vacuum_truncate = off);
 
--- This is a B-tree index, although a BRIN index would be cheaper. Once new rows have reused the pages that pruning has
--- freed, a search with BRIN would have to read the whole table.
+-- Lets pruning, the job that deletes the inbox's expired rows, find those rows by their age. This is a B-tree index,
+-- although a BRIN index would be cheaper. New rows reuse the pages that pruning has freed, so the rows are not stored in
+-- order of time. A search with BRIN would then have to read the whole table.
 CREATE INDEX inbox_received_at ON inbox (received_at);
 
 COMMENT ON TABLE inbox IS
@@ -50,6 +55,12 @@ COMMENT ON COLUMN inbox.message_id IS 'The event ID, from the header eventId or 
 COMMENT ON COLUMN inbox.received_at IS
   'When the transaction began. Keep rows for longer than Kafka can redeliver their records.';
 
+-- Holds, for each consumer and Kafka partition, the offsets of the last batch of records that the Java class InboxConsumer
+-- started to process. InboxConsumer updates the row twice per batch: it advances started_to when it starts the batch, and
+-- finished_to when it finishes the batch. After a crash, the records between finished_to and started_to are therefore those
+-- that were in flight.
+--
+-- Each start of a consumer begins a new "run". The column "run" holds the ID of the run that last wrote the row.
 CREATE TABLE inbox_progress (
   consumer    text        NOT NULL,
   topic       text        NOT NULL,
@@ -72,6 +83,10 @@ COMMENT ON COLUMN inbox_progress.finished_to IS 'The first offset that is not kn
 COMMENT ON COLUMN inbox_progress.started_to IS 'The first offset that was not started.';
 COMMENT ON COLUMN inbox_progress.run IS 'The consumer run that last wrote the row. No other run may finish the batch.';
 
+-- Counts the attempts to apply a Kafka record. When a batch fails, InboxConsumer retries its records one at a time, and
+-- keeps a row here for each record that it is retrying. An attempt is counted when it starts, so the count includes an
+-- attempt that crashes the process. The column error is NULL while the last attempt is running, and stays NULL after such a
+-- crash.
 CREATE TABLE inbox_attempt (
   consumer      text        NOT NULL,
   topic         text        NOT NULL,
@@ -92,6 +107,16 @@ COMMENT ON COLUMN inbox_attempt.attempts IS 'Attempts that were started.';
 COMMENT ON COLUMN inbox_attempt.error IS
   'The exception type and SQLSTATE of the last attempt. NULL while it runs, or if the process crashed during it.';
 
+-- Holds one row for each dead letter, which is a Kafka record that a consumer could not apply. The record itself is in the
+-- consumer's dead-letter topic. A redrive makes the consumer process the record again, and deletes the row if that
+-- succeeds.
+--
+-- - message_key is the key of the Kafka record. If the consumer is configured to keep the order of each key, later records
+--   with the same key become dead letters too, with the reason "waits".
+-- - message_id is the record's event ID, or NULL if that ID is missing or is not a UUID.
+-- - key_hash stands in for message_key in the index inbox_parked_key, because a long key would not fit in an index entry.
+-- - retry requests a redrive. An operator sets the column to "requested". The consumer sets it to "running" before its
+--   attempt, and to NULL afterwards.
 CREATE TABLE inbox_parked (
   consumer      text        NOT NULL,
   topic         text        NOT NULL,
@@ -113,8 +138,8 @@ CREATE TABLE inbox_parked (
 );
 
 -- This index finds the first dead letter of a record key at once, however many later records of that key wait behind it.
--- The index is partial, so that a planner without
--- statistics never uses it in place of the primary key.
+-- The index is partial, so that only queries with a condition on key_hash can use it. If it were not partial, a planner
+-- without statistics could choose it for a query that should use the primary key.
 CREATE INDEX inbox_parked_key ON inbox_parked (key_hash, consumer, topic, partition, record_offset)
   WHERE key_hash IS NOT NULL;
 
@@ -135,8 +160,10 @@ COMMENT ON COLUMN inbox_parked.retry IS
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Converts the inbox to a table with daily partitions. The existing table becomes the default partition, so no row is
--- moved.
+-- Converts the inbox to a table with daily partitions, and creates the partitions for today and the next days_ahead days.
+-- An operator calls it. The partition key is message_id, which works because a UUIDv7 begins with a timestamp. The existing
+-- table becomes the default partition, so no row is moved. The new parent table gets the owner and the privileges of the
+-- existing table.
 CREATE FUNCTION inbox_create_partitioned(days_ahead integer DEFAULT 7) RETURNS regclass
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, inbox_home, pg_temp
@@ -175,10 +202,18 @@ COMMENT ON FUNCTION inbox_create_partitioned(integer) IS
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Creates the missing daily partitions of the inbox. It creates each partition as a new table, and then attaches it. It
--- does not use CREATE TABLE ... PARTITION OF, which would
--- lock out all consumers. Roles that can read the inbox also get SELECT on the partition, because pg_dump reads each
--- partition directly. This grant is omitted if the inbox has row-level security, which a direct read would bypass.
+-- Creates the missing daily partitions of the inbox, and returns their number. inbox_create_partitioned calls it, and a
+-- scheduled job should call it daily.
+--
+-- The function first locks the inbox in SHARE UPDATE EXCLUSIVE mode, so that two concurrent calls do not try to create the
+-- same partitions. That mode does not conflict with the locks of consumers, so they are not blocked while the function
+-- holds the lock or waits for it.
+--
+-- It creates each partition as a separate table, and then attaches it. It does not use CREATE TABLE ... PARTITION OF, which
+-- would lock out all consumers.
+--
+-- Roles that can read the inbox also get SELECT on the partition, because pg_dump reads each partition directly. This grant
+-- is omitted if the inbox has row-level security, because a direct read of the partition would bypass the inbox's policies.
 CREATE FUNCTION inbox_create_partitions(
   days_ahead integer DEFAULT 7, first_day date DEFAULT (now() AT TIME ZONE 'UTC')::date
 ) RETURNS integer
@@ -242,6 +277,12 @@ COMMENT ON FUNCTION inbox_create_partitions(integer, date) IS
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Drops the empty daily partitions of the inbox whose day ended at least 24 hours ago. A scheduled job should call it
+-- daily. If other transactions are using the inbox, the procedure retries after half a second. It commits before it sleeps,
+-- so it holds no lock meanwhile.
+--
+-- "attempts" limits the number of failed attempts, counted over all partitions together. Once that limit is reached, each
+-- remaining partition is still tried once.
 CREATE PROCEDURE inbox_drop_partitions(attempts integer DEFAULT 20)
 LANGUAGE plpgsql
 AS $procedure$
@@ -274,9 +315,15 @@ $procedure$;
 COMMENT ON PROCEDURE inbox_drop_partitions(integer) IS
   'Drops the empty partitions of past days. It locks the inbox briefly, with attempts half a second apart. It commits after each step, so CALL it outside a transaction block. Run it daily.';
 
--- Makes one attempt, in one transaction, to drop an empty partition. It returns why the partition was kept, or NULL. It
--- never waits for long, because all consumers queue behind a lock request. It does not even request the lock if a
--- transaction that is older than a second uses the inbox, because such a transaction may run for much longer.
+-- Makes one attempt, in one transaction, to drop an empty partition for inbox_drop_partitions. It returns NULL if it has
+-- dropped the partition, and otherwise the reason why it kept the partition.
+--
+-- Dropping needs an exclusive lock on the inbox. While the function waits for that lock, all consumers queue behind it. The
+-- function keeps that delay short in two ways:
+--
+-- - It waits at most 100 ms for a lock.
+-- - It does not request the lock at all if a transaction that is older than a second is using the inbox. That transaction
+--   may run for much longer, so the request would probably only delay the consumers.
 CREATE FUNCTION inbox_drop_partition(candidate regclass) RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET lock_timeout = '100ms'
@@ -317,6 +364,8 @@ COMMENT ON FUNCTION inbox_drop_partition(regclass) IS 'Part of inbox_drop_partit
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the lower bound of all UUIDv7 values with the given timestamp: the milliseconds since 1970 in the first 48 bits,
+-- followed by zeros. inbox_create_partitions uses it for the bounds of the daily partitions.
 CREATE FUNCTION inbox_first_id(moment timestamptz) RETURNS uuid
 LANGUAGE sql STABLE STRICT
 SET search_path = pg_catalog, inbox_home, pg_temp
@@ -328,6 +377,9 @@ COMMENT ON FUNCTION inbox_first_id(timestamp with time zone) IS 'Returns the sma
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Records one message ID in the inbox, and returns true if the ID is new for this consumer, or false for a duplicate. A
+-- consumer calls it in the transaction that applies the message. inbox_record returns the IDs that were already recorded,
+-- so an empty result means that the ID is new.
 CREATE FUNCTION inbox_first_time(consumer text, message_id uuid) RETURNS boolean
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, inbox_home, pg_temp
@@ -342,6 +394,8 @@ COMMENT ON FUNCTION inbox_first_time(text, uuid) IS
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the timestamp of a UUIDv7, whose first 48 bits are the milliseconds since 1970. inbox_partitions uses it to
+-- convert the bounds of a partition to times.
 CREATE FUNCTION inbox_id_time(id uuid) RETURNS timestamptz
 LANGUAGE sql STABLE STRICT
 SET search_path = pg_catalog, inbox_home, pg_temp
@@ -353,9 +407,13 @@ COMMENT ON FUNCTION inbox_id_time(uuid) IS 'Returns the timestamp of a UUIDv7.';
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Lists the objects that the inbox migrations have created. scripts/migration generates the list. The list is kept in a
--- function instead of a table, because tests truncate tables and a dump can omit their rows.
--- A signature is the argument types of a routine, or the columns of a table or view.
+-- Lists the tables and routines that the inbox migrations have created, for the code that manages their privileges.
+-- scripts/migration generates the list. The list is kept in a function instead of a table, because tests truncate tables,
+-- and a dump can omit the rows of a table.
+--
+-- In the list, the signature is the argument types of a routine, or the columns of a table or view. The result columns
+-- "relation" and "routine" refer to the installed object with that name and signature. Both are NULL if there is no such
+-- object.
 CREATE FUNCTION inbox_installed_objects()
 RETURNS TABLE (kind text, name name, arguments text, relation regclass, routine regprocedure)
 LANGUAGE sql STABLE
@@ -400,9 +458,16 @@ COMMENT ON FUNCTION inbox_installed_objects() IS
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- scripts/migration sets the version number in the body. Roles that may not call this function read the number from its
--- source text in pg_proc, so the SELECT line must keep its form. The second comment in the body exists for migration V8,
--- which drops a leftover copy of this function only if its source contains the quoted text.
+-- Returns the number of the last inbox migration that was applied to this schema. scripts/migration sets the number in the
+-- body. A role that lacks the privilege to call this function reads the number from the function's source text in pg_proc.
+-- The SELECT line must therefore keep its form, including the comment at its end.
+--
+-- The second comment in the body makes it possible to install the inbox again after an incomplete uninstall:
+-- 1. The uninstall command of release 0.6.0 and earlier does not know this function, and leaves it behind.
+-- 2. A later installation runs migration V8, which creates this function. V8 therefore has to drop the leftover first.
+-- 3. V8 recognizes the leftover by searching its source for the SELECT line with the number 8.
+-- 4. If the leftover comes from a migration after V8, its SELECT line has a higher number. The second comment quotes the
+--    line with the number 8, so that V8 recognizes such a leftover too.
 CREATE FUNCTION inbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -415,6 +480,9 @@ COMMENT ON FUNCTION inbox_installed_version() IS 'Returns the number of the last
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Lists the partitions of the inbox, oldest first, for the functions that create, prune and drop partitions. The bounds of
+-- a partition are UUIDv7 message IDs, and "starts" and "ends" are the timestamps in those IDs. pg_get_expr returns NULL for
+-- a partition that a concurrent transaction has just dropped, so the WHERE clause omits such a partition.
 CREATE FUNCTION inbox_partitions(OUT partition regclass, OUT starts timestamptz, OUT ends timestamptz) RETURNS SETOF record
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, inbox_home, pg_temp
@@ -432,9 +500,14 @@ COMMENT ON FUNCTION inbox_partitions() IS
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Deletes a batch of the inbox rows that are older than "keep". It checks that the cutoff is in the past, instead of
--- checking that "keep" is positive. The interval '1 month -29 days' is
--- positive, but gives a cutoff in the future if the month that is subtracted is a February.
+-- Deletes a batch of the inbox rows that are older than "keep", and returns their number. Housekeeping jobs call it.
+-- inbox_prune_until does the work. That function also deletes a dead letter (a row of inbox_parked) if the same message has
+-- been applied, for example from a duplicate record.
+--
+-- inbox_prune checks that the cutoff, now() - keep, is in the past. It would not be enough to check that "keep" itself is
+-- positive. PostgreSQL treats the interval '1 month -29 days' as positive, because it compares intervals as if a month had
+-- 30 days. Suppose that it is March 15, and that February had 28 days. Subtracting the interval goes back to February 15,
+-- and then 29 days forward. The cutoff is March 16, which is in the future.
 CREATE FUNCTION inbox_prune(keep interval, batch integer DEFAULT 10000) RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, inbox_home, pg_temp
@@ -458,12 +531,23 @@ COMMENT ON FUNCTION inbox_prune(interval, integer) IS
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Deletes a batch of the inbox rows from before "until". The caller repeats the call, and passes the previous result
--- "reached" as "after". Only the first call of such a series also deletes the dead letters of applied messages, because
--- that step reads all of inbox_parked, the table of dead letters. In a partitioned inbox, the function truncates whole
--- partitions where it can. It deletes single rows only
--- from the default partition, and from old partitions that cannot be truncated because they hold a message that arrived
--- late.
+-- Deletes a batch of the inbox rows that were received before "until". inbox_prune and the Java client call it. It returns
+-- the number of rows as "deleted", and the time up to which it has deleted as "reached". The caller repeats the call, and
+-- passes the previous "reached" as "after". Such a series of calls is a "run".
+--
+-- The first call of a run, in which "after" is -infinity, begins with inbox_unpark_applied. That function deletes the dead
+-- letters of the messages that were applied before "until". Later calls skip this step, because it reads all of
+-- inbox_parked, the table of dead letters. A comment in the body calls the dead letters "set aside".
+--
+-- How the function deletes the inbox rows depends on the table:
+-- - If the inbox has no partitions, the function deletes individual rows.
+-- - If the inbox has daily partitions, the function truncates one whole partition if it can.
+-- - If it cannot truncate any partition, it deletes individual rows from an old daily partition or from the default
+--   partition. The default partition holds the messages whose IDs fit into no daily partition.
+--
+-- A message's partition is chosen by the timestamp in its UUIDv7 ID, not by the time at which the message was received. A
+-- message that arrives late is therefore stored in an old partition, which cannot be truncated until that message has
+-- expired too.
 CREATE FUNCTION inbox_prune_until(
   until timestamptz, after timestamptz DEFAULT '-infinity', batch integer DEFAULT 10000,
   OUT deleted integer, OUT reached timestamptz
@@ -522,10 +606,16 @@ $function$;
 COMMENT ON FUNCTION inbox_prune_until(timestamp with time zone, timestamp with time zone, integer) IS
   'Like inbox_prune, for messages that were applied before `until`. Pass the previous `reached` as `after`, to skip the dead rows that earlier calls left. Repeat until `deleted` is 0.';
 
--- Deletes the dead letters of messages that were applied before "until". A message can be dead-lettered at one offset
--- and applied at another. The dead letter remains, however short the retention of the source topic is. If it were not
--- deleted here, a redrive would apply the message again once the inbox has pruned its ID. The DELETE is skipped if there
--- are no dead letters, because it locks all partitions of the inbox.
+-- Deletes the dead letters (rows of inbox_parked) of the messages that were applied before "until". inbox_prune_until calls
+-- it before it prunes the IDs of those messages.
+--
+-- A message can have a dead letter although it has been applied. Suppose that Kafka has two records of the same message.
+-- The consumer dead-letters one record, and applies the other. The dead letter remains, even after both records have
+-- expired from their topic. As long as the inbox holds the message's ID, a redrive skips the dead letter as a duplicate.
+-- Once the ID is pruned, a redrive would apply the message a second time. The dead letter therefore has to be deleted
+-- before the ID.
+--
+-- The DELETE locks all partitions of the inbox, so it is skipped if there are no dead letters.
 CREATE FUNCTION inbox_unpark_applied(until timestamptz) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, inbox_home, pg_temp
@@ -540,9 +630,10 @@ $function$;
 
 COMMENT ON FUNCTION inbox_unpark_applied(timestamp with time zone) IS 'Part of inbox_prune.';
 
--- Deletes a batch of the rows that one table or partition received before "until", and returns their number and the
--- time that it has reached. It starts at "after", because a scan from the oldest row would step over all deleted rows
--- until VACUUM removes them.
+-- Deletes up to "batch" of the rows that were received before "until" from the table or partition "part", oldest first. It
+-- returns their number, and as "reached" the received_at of the newest deleted row. inbox_prune_until passes that time as
+-- "after" for the next batch. The scan starts at "after", because a scan from the beginning would have to step over all
+-- deleted rows that VACUUM has not removed yet.
 CREATE FUNCTION inbox_delete_rows(
   part regclass, until timestamptz, after timestamptz, batch integer, OUT deleted integer, OUT reached timestamptz
 )
@@ -568,8 +659,11 @@ $function$;
 COMMENT ON FUNCTION inbox_delete_rows(regclass, timestamp with time zone, timestamp with time zone, integer) IS
   'Part of inbox_prune.';
 
--- Truncates the oldest partition that has only messages from before "until", and returns their number. It locks only
--- that partition, so only a consumer of equally old messages has to wait for a moment.
+-- Truncates the oldest non-empty daily partition whose messages were all received before "until". inbox_prune_until calls
+-- this function. It returns the number of those messages, or 0 if it has truncated nothing.
+--
+-- The function takes an exclusive lock on the partition, but not on the rest of the inbox. The lock therefore delays only a
+-- consumer that is processing a message whose ID belongs to that old partition, and the delay is brief.
 CREATE FUNCTION inbox_empty_partition(until timestamptz) RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET lock_timeout = '100ms'
@@ -607,20 +701,29 @@ COMMENT ON FUNCTION inbox_empty_partition(timestamp with time zone) IS 'Part of 
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records message IDs in the inbox, and returns those that were already recorded. It tries a plain insert first, and uses
--- ON CONFLICT only if that fails. Duplicates are rare, and ON CONFLICT makes each
--- row pay for them: it searches the index once more, takes a lock and writes a second WAL record. Little work is lost
--- when the plain insert fails, because it fails early: duplicates are older than the other messages, and version 7 UUIDs
--- sort by age, so the duplicates are inserted first. Before the plain insert, an insert of no rows checks that the table
--- has the unique key, and that the caller may read the key's columns.
+-- Records message IDs in the inbox for one consumer, and returns those that were already recorded, which are the
+-- duplicates. The Java client and the function inbox_first_time call it in the transaction that applies the messages.
 --
--- Both statements insert in the order of the IDs. Without that order, two batches that overlap could deadlock. The function
--- also turns synchronous_commit on if it is off: the caller commits a Kafka offset after this transaction, so a crash must
--- not undo the transaction.
+-- 1. It turns synchronous_commit on for this transaction if the setting is off. The caller commits a Kafka offset after
+--    this transaction. If a crash of PostgreSQL then undid the transaction, Kafka would not redeliver the messages, and
+--    their effects would be lost.
+-- 2. It checks that the table has the unique key (consumer, message_id), and that the caller has the privilege to read the
+--    key's columns. The check is an insert of no rows with ON CONFLICT, which fails if either is missing. Step 4 needs
+--    both, but runs only for a batch with duplicates. Without the check, the problem would stay hidden until then.
+-- 3. It tries a plain insert of all IDs. If that succeeds, there are no duplicates.
+-- 4. If the plain insert violates a unique key, it inserts the IDs again with ON CONFLICT, and returns those that were not
+--    inserted. ON CONFLICT names only the key (consumer, message_id), so a conflict on any other index raises an error.
+--
+-- The plain insert comes first because duplicates are rare, and ON CONFLICT makes every row more expensive: it searches the
+-- index once more, takes a lock and writes a second WAL record. Both inserts are ordered by ID, because two batches that
+-- overlap could deadlock if they inserted in different orders. The migration V5__record.sql gives the same reasons.
+--
+-- The order by ID has a second benefit. Version 7 UUIDs sort by age, and duplicates are older than the other messages. The
+-- plain insert therefore reaches the duplicates first, and has done little work when it fails.
 --
 -- The function has no search_path of its own, so the name "inbox" refers to the same table as in the caller's own
--- statements. It runs with the caller's privileges, so a search_path that the caller chooses gives the caller no further
--- access.
+-- statements. That is safe because the function runs with the caller's privileges: a caller gains no further access by
+-- choosing a search_path.
 CREATE FUNCTION inbox_record(consumer text, message_ids uuid[]) RETURNS SETOF uuid
 LANGUAGE plpgsql VOLATILE
 AS $function$
@@ -659,6 +762,12 @@ COMMENT ON FUNCTION inbox_record(text, uuid[]) IS
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Records message IDs in the inbox of this function's schema, and returns those that were already recorded. The function
+-- inbox_record does the work, and looks for the table inbox on the search_path. This function therefore calls inbox_record
+-- with a fixed search_path that includes the inbox's schema.
+--
+-- Consumers call inbox_record_local if the inbox is not on their own search_path. The Java client does so when it is
+-- configured with a schema.
 CREATE FUNCTION inbox_record_local(consumer text, message_ids uuid[]) RETURNS SETOF uuid
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, inbox_home, pg_temp
@@ -673,8 +782,11 @@ COMMENT ON FUNCTION inbox_record_local(text, uuid[]) IS
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Fails if a new routine would make calls of a user's routine ambiguous. PostgreSQL accepts two routines that differ
--- only in optional arguments, but then rejects calls as ambiguous.
+-- Fails if one of our new routines would make calls of a user's routine with the same name ambiguous. PostgreSQL lets you
+-- create two routines that differ only in optional arguments, but then rejects a call that matches both.
+--
+-- scripts/migration copies this block into the installation scripts and into each migration that adds objects. It fills in
+-- new_names with the names of those objects, and replaces the placeholder "part" with "outbox" or "inbox".
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
@@ -701,9 +813,16 @@ $block$;
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Sets the owner and the privileges of the objects that a migration has added. Every routine of the inbox runs with its
--- caller's privileges. The roles that can read inbox_parked also get SELECT on each new table, so that their backups keep
--- working.
+-- Sets the owner and the privileges of new inbox objects. scripts/migration copies this block into the installation script
+-- and into each migration that adds objects, and fills in new_names with the names of those objects.
+--
+-- 1. The block gives each new object the same owner as the table "inbox", and sets the object's privileges:
+--    - PUBLIC may execute the routines in the array for_everyone. Every routine of the inbox runs with its caller's
+--      privileges, so this grant gives no role access to data that the role could not access anyway.
+--    - The objects in the array keeps_default_privileges keep the privileges with which they were created.
+--    - On all other objects, PUBLIC loses its privileges.
+-- 2. The block grants SELECT on each new table to the roles that can read all of inbox_parked. Those roles may be making
+--    backups, and pg_dump fails if it cannot read a table.
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
@@ -745,8 +864,8 @@ $block$;
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Requires a database in UTF8. The consumer looks up the key of every Kafka record in the database. In another encoding,
--- that query would fail for a key that the encoding cannot represent.
+-- Fails the installation unless the database's encoding is UTF8. The consumer queries the database with the key of every
+-- Kafka record. With another encoding, that query would fail if the encoding could not represent the key.
 DO $block$
 BEGIN
   IF pg_catalog.getdatabaseencoding() <> 'UTF8' THEN
@@ -758,8 +877,8 @@ BEGIN
 END
 $block$;
 
--- Lets monitors read the dead letters, but neither their keys nor their IDs. The block below also grants USAGE on the
--- schema, without which the grant on the table would have no effect.
+-- Lets members of pg_monitor read the consumer, reason and time of each dead letter, but not its record key or event ID.
+-- The block below also grants USAGE on the schema, without which the grant on the table would have no effect.
 GRANT SELECT (consumer, reason, parked_at) ON inbox_parked TO pg_monitor;
 DO $block$
 BEGIN

@@ -15,6 +15,13 @@ END IF;
 SET LOCAL check_function_bodies = off;
 
 EXECUTE pg_catalog.replace($source$
+-- Holds the events that are to be published to Kafka. Services write them with the write functions, and a relay reads them
+-- from the WAL or from this table. outbox_create copies the definition of this table for each further outbox.
+--
+-- A transient row is a row that is written in the mode TRANSIENT, and so is deleted as soon as it has been inserted. Such a
+-- row is inserted with published_at already set. In a row that stays, published_at is NULL until the event is known to be
+-- published.
+--
 -- At the end of an installation, outbox_merge_constraints replaces the CHECK constraints below with one constraint that
 -- calls outbox_check_event, which tests the same rules faster.
 CREATE TABLE outbox (
@@ -30,9 +37,10 @@ CREATE TABLE outbox (
 
   CONSTRAINT outbox_pkey PRIMARY KEY (id),
 
-  -- The constraints refuse what the relay could never deliver, because in the relay, one bad row would stop all the others.
-  -- COLLATE "C" makes the meaning of a-z and of whitespace independent of the database's locale. PostgreSQL parses the
-  -- conditions again for each INSERT, so long conditions cost more than long values.
+  -- The constraints refuse an event that the relay could never deliver. Unless the relay parks or quarantines such an
+  -- event, that one event would stop all the others. COLLATE "C" makes the meaning of a-z and of whitespace independent of
+  -- the database's locale. PostgreSQL parses the conditions again for each INSERT, so they are kept short. A long condition
+  -- slows a write down more than a long value in the checked column does.
   CONSTRAINT outbox_aggregate_type_topic_characters CHECK (
     aggregate_type COLLATE "C" !~ '[^a-zA-Z0-9._-]|^\.{0,2}$'),
   -- Kafka allows 249 characters in a topic name, and the suffix '.events' takes 7 of them.
@@ -40,22 +48,25 @@ CREATE TABLE outbox (
   CONSTRAINT outbox_aggregate_id_not_blank CHECK (aggregate_id COLLATE "C" ~ '[^[:space:]]'),
   CONSTRAINT outbox_event_type_not_blank CHECK (event_type COLLATE "C" ~ '[^[:space:]]'),
   CONSTRAINT outbox_headers_object CHECK (jsonb_typeof(headers) = 'object'),
-  -- The relay sets these headers itself, and stops at a row that also has one of them.
+  -- Refuses the header names that are reserved for the relay. The relay sets these headers itself, and cannot deliver a row
+  -- that also has one of them. The header __connect.outbox.payload is allowed, because it marks a binary payload or a
+  -- tombstone.
   CONSTRAINT outbox_headers_not_reserved CHECK (NOT jsonb_path_exists(
     headers,
     '$.keyvalue().key ? (@ like_regex "^(id|eventId|eventType|createdAt)$|^__debezium|^__connect" && @ != "__connect.outbox.payload")',
     silent => true)),
   -- The next two limits together stay below the 1 MiB that Kafka's producer and broker accept by default. They measure the
   -- text instead of the stored form, because the JSON number 1e131071, for example, is stored in a few bytes but sent as
-  -- 131,072 digits. A binary payload is stored as
-  -- Base64, which is a third longer.
+  -- 131,072 digits. A binary payload has a higher limit, because it is stored as Base64, which is a third longer than the
+  -- bytes that are sent.
   CONSTRAINT outbox_payload_size CHECK (
     octet_length(payload::text) <= CASE WHEN headers ? '__connect.outbox.payload' THEN 1200002 ELSE 900000 END),
   CONSTRAINT outbox_key_and_headers_size CHECK (
     octet_length(aggregate_id) + octet_length(event_type) + octet_length(headers::text) <= 65536)
 );
 
--- Transient rows are inserted with published_at set, so they never touch this index.
+-- This index finds the unpublished rows in insertion order. Transient rows are inserted with published_at set, so they
+-- never enter this index.
 CREATE INDEX outbox_unpublished ON outbox (position) WHERE published_at IS NULL;
 
 -- Makes autovacuum run early and at full speed, because an outbox of transient events consists of dead rows. The default
@@ -71,10 +82,10 @@ ALTER TABLE outbox SET (
   toast.autovacuum_vacuum_cost_delay = 0
 );
 
--- This index finds the rows that outbox_cleanup deletes. Transient rows are inserted with published_at = created_at,
--- because both are the now() of the same transaction, whereas the two differ in rows that are published later. So a
--- transient insert never touches this
--- index. See docs/development/rationale.md#why-does-the-index-of-cleanup-compare-two-columns.
+-- This index finds the published rows that the housekeeping job outbox_cleanup deletes. Its condition keeps transient rows
+-- out, so that inserting them never touches the index. In a transient row, published_at equals created_at, because both are
+-- the now() of the same transaction. In a row that is published later, the two differ. See
+-- docs/development/rationale.md#why-does-the-index-of-cleanup-compare-two-columns.
 CREATE INDEX outbox_published ON outbox (published_at) WHERE published_at <> created_at;
 
 COMMENT ON TABLE outbox IS
@@ -94,6 +105,45 @@ COMMENT ON COLUMN outbox.position IS 'Insertion order, with gaps. It can differ 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Holds the settings and the progress of each adoption. In an adoption, a trigger forwards the inserts of an application's
+-- own table (source_table) to an outbox (outbox_table). The procedure outbox_adopt sets up an adoption, and writes its row
+-- in this table.
+--
+-- The comments in this file use these terms:
+-- - The "previous relay" is the program that published the adopted table's rows before the adoption.
+-- - The "backlog" consists of the events that the previous relay had not published.
+-- - The "marker" is the column of the adopted table that shows whether a row has been published.
+-- - The "list" is the table outbox_adoption_rows, which can hold the IDs of the forwarded rows.
+-- - A "derived UUID" is the event ID for a row whose own ID is not a UUID. It is a hash of the row's ID and the adoption's
+--   ID.
+--
+-- These columns need an explanation:
+-- - id: The adoption's ID. It is the namespace of the derived UUIDs, and its first eight characters are part of the name of
+--   the generated trigger function.
+-- - backlog: Where the backlog was: in the adopted table ("table"), or in the slot that slot_name names ("slot"). "none"
+--   means that no existing row was to be sent.
+-- - state: The adoption's phase. In the state "queueing", the trigger writes new events to outbox_adoption_queue, and the
+--   backlog has yet to be added to that queue. In "draining", the queued events are being moved to the outbox. In "done",
+--   the trigger writes directly to the outbox.
+-- - source_schema and source_name: The name that the adopted table had at the last call of outbox_adopt. source_table holds
+--   only the OID. If the name later belongs to a table with a different OID, that table has replaced the adopted one.
+-- - waiting: The user's SQL condition for the rows to send. If it is NULL, the adoption sends the existing rows whose
+--   marker is not set, and every later insert. A row that is to be sent is called a waiting row.
+-- - order_by, send_updates and send_early: The arguments of outbox_adopt with these names. order_by lists the columns by
+--   which the existing rows are sorted. If send_updates is true, an update of a waiting row is sent as an event. If
+--   send_early is true, the user accepts that a row is sent at once even if the application has scheduled it for later.
+-- - tracking: How the adoption records that a row has been forwarded. With "marker", it sets the row's marker. With "list",
+--   it adds the row's ID to the list. With "none", it records nothing.
+-- - presumed_sent: An SQL condition for existing rows that are treated as already sent. The adoption adds them to the list
+--   without sending them, and then clears this column.
+-- - has_gap: True while outbox_adopt repairs an adoption whose trigger was missing for a while. The trigger normally
+--   removes a deleted row's ID from the list. While the trigger was missing, the application may have deleted a listed row
+--   and reused its ID for a new event. An ID on the list therefore does not prove that the current row was forwarded.
+-- - is_salted: If it is true, a derived UUID depends on the row's contents as well as its ID. A new event with a reused ID
+--   then gets a different UUID.
+-- - trigger_version: 1 if the trigger was generated before migration V13 of the outbox schema, and 2 otherwise. A trigger
+--   of version 2 must be in the state ENABLE ALWAYS. If it is not, outbox_adoption_has_triggers assumes that the trigger
+--   has been disabled at some time, and may have missed inserts.
 CREATE TABLE outbox_adoptions (
   source_table     regclass NOT NULL,
   outbox_table     regclass NOT NULL,
@@ -144,6 +194,9 @@ COMMENT ON COLUMN outbox_adoptions.is_salted IS
   'Private: whether derived UUIDs also depend on the row, so that a reused ID gets another one.';
 COMMENT ON COLUMN outbox_adoptions.trigger_version IS 'Private: 1 for a trigger from before V13.';
 
+-- Holds the events of a table whose adoption has not finished. outbox_adopt queues the table's existing unsent events here,
+-- ahead of the new events that the trigger queues. It then moves all of them to the outbox, sorted by queue_order.
+--
 -- This table copies the constraints of the outbox, so that it accepts only valid events. The statements below drop or
 -- rename the columns by which relays recognise an outbox, so that no relay mistakes the queue for an outbox.
 CREATE TABLE outbox_adoption_queue (
@@ -159,6 +212,15 @@ ALTER TABLE outbox_adoption_queue RENAME COLUMN id TO event_id;
 
 COMMENT ON TABLE outbox_adoption_queue IS 'Private: the events of a table whose adoption has not finished.';
 
+-- Lists the forwarded rows of the adopted tables whose tracking is "list". Such an adoption does not mark a row as
+-- published in the table itself. source_id is the row's ID in the adopted table. The trigger and outbox_adopt add the
+-- entries. When a row is deleted from the adopted table, the trigger deletes its entry.
+--
+-- The column "fingerprint" holds three hashes of the row. The first covers the row's key (the aggregate ID) and event type,
+-- the second covers its creation time, and the third covers its payload. The fingerprint helps to detect a reused ID: a row
+-- with a listed ID but a different fingerprint can be a new event. The list also has entries for inserted rows that were
+-- not forwarded, because they did not meet the condition in outbox_adoptions.waiting. The fingerprint of those entries is
+-- NULL.
 CREATE TABLE outbox_adoption_rows (
   adoption_id uuid NOT NULL,
   source_id   text COLLATE "C" NOT NULL,
@@ -174,6 +236,12 @@ COMMENT ON TABLE outbox_adoption_rows IS
 COMMENT ON COLUMN outbox_adoption_rows.fingerprint IS
   'Hashes of the row''s key and type, creation time, and payload, which reveal a reused ID. NULL if the row was inserted, but was not waiting.';
 
+-- Holds JSON copies of the rows that the trigger of an adopted table could not forward. The copies stay until an operator
+-- calls outbox_adopt again and supplies the missing information. The trigger stores a copy in two cases:
+-- - An inserted row does not fit the mapping from the table's columns to the fields of an event, for example because a
+--   column was renamed. The operator must supply the new mapping.
+-- - An UPDATE has changed a part of the row's event, such as the payload (is_update is true). The operator must supply the
+--   argument send_updates, which decides whether updates are sent or ignored.
 CREATE TABLE outbox_adoption_held (
   adoption_id uuid NOT NULL,
   held_order  bigint GENERATED ALWAYS AS IDENTITY,
@@ -187,12 +255,26 @@ COMMENT ON TABLE outbox_adoption_held IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Stores bookmarks, which record where the relay's repeated scans can start. A deleted row stays in its index until VACUUM
--- removes it, and a long-lived snapshot prevents that removal. Without a bookmark, a statement that looks for the first row
--- would have to step over all the dead index entries that a delivered backlog has left.
+-- Stores bookmarks, which record where the relay's repeated scans can start. outbox_set_bookmark writes them, and
+-- outbox_bookmark reads them. When the relay has delivered a backlog, the deleted rows leave dead index entries. These stay
+-- until VACUUM removes them, which a long-lived snapshot can prevent. Without a bookmark, each scan for the first live row
+-- would have to step over all of those entries.
 --
--- The table is unlogged, so it writes no WAL, and joins no publication of all tables. Losing a bookmark costs only
--- time. outbox_note_new_rule also stores a list of open transactions here, and explains why that list may be lost too.
+-- - subject names the kind of scan, and scope names the outbox, shard or slot that is scanned.
+-- - start is the point at which the scan can start, such as an LSN, a position or a time, converted to a number.
+-- - basis is a value that changes whenever rows may have been added before start. A reader computes the current value, and
+--   ignores the bookmark if the stored value differs.
+-- - noted_at is the time at which the bookmark was created or last renewed. Ten minutes later, the relay treats the
+--   bookmark as expired, and scans from the beginning again.
+-- - server_started is the start time of the server that stored the bookmark. A reader ignores the bookmark if its own
+--   server has a different start time, for example because a dump was restored on another server.
+--
+-- The table is unlogged, so it writes no WAL, and a publication FOR ALL TABLES does not include it. A crash empties the
+-- table, but a lost bookmark only makes the next scan slower. The table also holds one kind of row that is not a bookmark.
+-- Writers store safety copies once Kafka has acknowledged nothing for a certain delay. When that delay changes,
+-- outbox_note_new_rule stores a list of the open transactions here, because they may have written events without copies.
+-- The list is needed only until those transactions have ended. A crash ends them, so losing the list in a crash is harmless
+-- too.
 CREATE UNLOGGED TABLE outbox_bookmarks (
   subject        text        NOT NULL,
   scope          text        NOT NULL,
@@ -211,6 +293,18 @@ COMMENT ON COLUMN outbox_bookmarks.server_started IS 'Voids the bookmark in a du
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Holds what is known about each replication slot of an outbox. The connector and the recovery of a slot write this table.
+-- The write functions read it to decide whether the slot would deliver an event.
+-- - decodable_with is the OID of a publication that is known to be older than every change in the slot. That matters up to
+--   PostgreSQL 17, where decoding fails at any change that was written while the publication did not exist.
+-- - undecodable_at is the slot's confirmed_flush_lsn at the time when decoding failed. It is ignored once the slot has
+--   moved to another position.
+-- - in_repair is true while recovery/repair_slot.sql works on the slot. Writers then store fallback rows, and the connector
+--   does not read the slot.
+-- - relay_cluster is the server's system identifier and timeline at the connector's last check. A different value shows
+--   that the server has been promoted, restored or upgraded.
+-- - relay_lsn is the highest LSN that the connector has confirmed. The connector writes this column before it confirms the
+--   LSN to the slot. A slot that is ahead of relay_lsn has therefore been recreated, or advanced by another program.
 CREATE TABLE outbox_slots (
   slot_name         text NOT NULL,
   decodable_with    oid,
@@ -235,9 +329,16 @@ COMMENT ON COLUMN outbox_slots.relay_cluster IS 'outbox_cluster() at the relay''
 COMMENT ON COLUMN outbox_slots.relay_lsn IS
   'The highest LSN that OutboxCdcSource has confirmed. It is written first, so a slot beyond it was recreated or advanced by something else.';
 
--- Each row of this table is a flag, which marks a row of an outbox as a fallback row. The flags are kept in a separate
--- table instead of a column of the outbox, so that they affect neither the outbox tables nor the way in which a transient
--- event is written.
+-- Records which rows of the outbox tables are fallback rows. Each row of this table is called a flag, and marks the outbox
+-- row with the same position and id. Writers and the recovery of a slot insert flags. The connector deletes a flag when it
+-- has published the flagged row. The flags are kept in a separate table instead of a column of the outbox, so that they
+-- affect neither the outbox tables nor the way in which a transient event is written.
+-- - lsn orders the fallback row among the changes in the slot. The connector publishes the row before any change at or
+--   after this LSN.
+-- - shard_hash is the hash of the row's aggregate ID, which selects the shard.
+-- - system_identifier identifies the PostgreSQL cluster to whose WAL the LSN belongs.
+-- - retained is true for a row that must stay in the outbox after its delivery, and is only marked as published. An example
+--   is a RETAINED row that its slot had not delivered when the slot was repaired or retired (dropped on purpose).
 CREATE TABLE outbox_fallback (
   outbox_table      regclass NOT NULL,
   lsn               pg_lsn   NOT NULL,
@@ -260,10 +361,19 @@ COMMENT ON COLUMN outbox_fallback.system_identifier IS 'The cluster that the LSN
 COMMENT ON COLUMN outbox_fallback.retained IS
   'A RETAINED row that a retired or repaired slot did not deliver. It is marked as published instead of deleted.';
 
+-- Holds the heartbeats, which outbox_beat inserts and prunes. The table is in the publication, so its inserts let a slot
+-- advance while no events are written.
+--
+-- A heartbeat records its time in beat_at, and the end of the WAL at that time in lsn. Once the slot has confirmed that
+-- LSN, the relay has read everything up to beat_at. system_identifier identifies the PostgreSQL cluster to whose WAL the
+-- LSN belongs.
+--
+-- "acknowledged" is the time up to which Kafka had acknowledged every record when the heartbeat was written. outbox_status
+-- uses it to report the delay, and outbox_secured_until uses it to find the start of a possible gap.
 CREATE TABLE outbox_heartbeat (
   slot_name         text        NOT NULL,
   beat_at           timestamptz NOT NULL,
-  lsn               bigint      NOT NULL, -- not pg_lsn, because Debezium logs a warning for each pg_lsn column
+  lsn               bigint      NOT NULL, -- The type is bigint, because Debezium logs a warning for each pg_lsn column.
   system_identifier bigint      NOT NULL,
   acknowledged      timestamptz,
 
@@ -275,6 +385,16 @@ COMMENT ON TABLE outbox_heartbeat IS
 COMMENT ON COLUMN outbox_heartbeat.acknowledged IS
   'The beat_at of an earlier heartbeat up to which Kafka had acknowledged every record. Only outbox_status may rely on it.';
 
+-- Records how far the connector of a slot has read each outbox, and whether a probe of that outbox is lost. A probe is lost
+-- if it has not arrived through the slot. The slot may then have skipped the outbox's events too.
+-- outbox_cdc_confirm_reads and outbox_cdc_probe_lost insert the rows of this table.
+-- - relay_lsn is a copy of outbox_slots.relay_lsn, the highest LSN that the relay has confirmed. A relay that uses probes
+--   updates both columns, but a relay without probes updates only the one in outbox_slots. If the two values differ, a
+--   relay without probes has therefore taken over the slot, and the row of this table is ignored.
+-- - read_lsn is the LSN of the newest row or probe that has arrived from the outbox. Housekeeping waits for it to advance
+--   before it marks rows as published.
+-- - lost_lsn is the end of the WAL at the time when a probe was reported as lost. While it is set, writers store fallback
+--   rows. It is cleared when a later row or probe has arrived.
 CREATE TABLE outbox_reads (
   slot_name    text NOT NULL,
   outbox_table regclass NOT NULL,
@@ -284,16 +404,19 @@ CREATE TABLE outbox_reads (
   PRIMARY KEY (slot_name, outbox_table)
 );
 
--- The write function <table>_emit sets this sequence only to write a WAL record. The sequence has nothing to do with the
--- column read_lsn. OWNED BY only ensures that the sequence changes its owner, and
--- is dropped, together with the table.
+-- The write function <table>_emit sets this sequence after it has emitted a logical decoding message, only in order to
+-- write a WAL record. Without that record, the message and a row that is inserted next could have the same LSN, and
+-- PostgreSQL could decode them in the wrong order.
+--
+-- The sequence has nothing to do with the column read_lsn. OWNED BY only ensures that the sequence changes its owner, and
+-- is dropped, together with the table outbox_reads.
 CREATE SEQUENCE outbox_separator OWNED BY outbox_reads.read_lsn;
 COMMENT ON SEQUENCE outbox_separator IS
   'Private: <table>_emit sets it to write a WAL record. Its value has no meaning.';
 
--- Liquibase's option drop-first empties the schema by dropping each table and then its sequence. That fails unless the
--- default of the owning column names the
--- sequence. This default exists only for that reason. Every insert supplies the column, so the default is never evaluated.
+-- This default exists only for Liquibase's option drop-first, which empties the schema by dropping each table and then its
+-- sequence. That fails for outbox_separator unless the default of the owning column, read_lsn, names the sequence. Every
+-- insert supplies read_lsn, so the default is never evaluated.
 ALTER TABLE outbox_reads ALTER read_lsn SET DEFAULT '0/0'::pg_catalog.pg_lsn + pg_catalog.nextval('outbox_separator');
 
 COMMENT ON TABLE outbox_reads IS 'Private: what OutboxCdcSource has read from each outbox.';
@@ -304,6 +427,18 @@ COMMENT ON COLUMN outbox_reads.lost_lsn IS 'Set when a probe did not arrive, unt
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Holds safety copies, one row for each copied event. The write functions and outboxctl spill insert the copies. If the
+-- slot is lost, recovery restores the undelivered events from them. Recovery also uses this table for temporary rows while
+-- it moves events from a slot into the outbox table.
+--
+-- - lsn orders the copies. It lies at or after the WAL record of the event, and before the commit of the event's
+--   transaction.
+-- - shard is the shard that the event belongs to, and shards is the number of shards that the outbox had when shard was
+--   computed. Both are 0 in the temporary rows of recovery.
+-- - tiebreaker keeps the primary key unique, because two writers can read the same LSN. A writer stores the process ID of
+--   its database session. outboxctl spill stores a negative number.
+-- - event is the event's outbox row as a JSON object, with the column names as keys. When the event is restored, a column
+--   that the object lacks gets its default value.
 CREATE TABLE outbox_copies (
   lsn pg_lsn NOT NULL,
   written_at timestamptz NOT NULL,
@@ -324,6 +459,29 @@ COMMENT ON COLUMN outbox_copies.tiebreaker IS
   'The writer''s process ID, because two can see one LSN. Negative for a copy by outboxctl spill.';
 COMMENT ON COLUMN outbox_copies.event IS 'The row by column name. A column that is missing gets its default.';
 
+-- Holds one row for each slot. The row decides when writers store safety copies, and which copies have to be restored
+-- because the slot cannot deliver their events. "The connector" is the CDC relay that reads the slot.
+--
+-- Writers store copies when Kafka has acknowledged nothing for a certain delay. An operator can set that delay with
+-- outbox_set_copy_after. The default is 30 seconds, or healthy_age if that is longer.
+--
+-- - system_identifier identifies the PostgreSQL cluster to which the LSNs of the copies belong.
+-- - read_from is the LSN since which the slot has skipped no WAL. The slot delivers the events after that LSN, so only
+--   earlier copies are restored. NULL means that the LSN stays unknown until a connector has started to read the slot.
+-- - acknowledged_at is the time up to which Kafka has acknowledged every record. The connector reports it with its
+--   heartbeats. The delay counts from this time.
+-- - healthy_age is the age that acknowledged_at can reach while the connector is healthy. A connector sets this column only
+--   if it also deletes the copies of delivered events. While the column is NULL, nothing would delete the copies, so
+--   writers store none.
+-- - relay_cluster is the system identifier and the timeline at the last heartbeat, as outbox_cluster() returns them. If the
+--   server's current timeline differs, a standby has been promoted since that heartbeat. A promotion can undo commits
+--   together with their copies, so the copies then do not prove that no event was lost.
+-- - enabled_at is the time at which healthy_age or the operator's delay last changed. If the slot is lost, no event from
+--   before that time is assumed to have a copy.
+-- - forced_at is set if outboxctl spill could not advance the slot to release its WAL. Writers store copies from that time
+--   on, whatever the delay, until acknowledged_at is later than forced_at.
+-- - spilled_at and copied_lsn record the progress of outboxctl spill, which either moves a slot's events into the table
+--   outbox_held or stores safety copies of them.
 CREATE TABLE outbox_copying (
   slot_name text PRIMARY KEY,
   system_identifier bigint NOT NULL,
@@ -354,9 +512,13 @@ COMMENT ON COLUMN outbox_copying.spilled_at IS
 COMMENT ON COLUMN outbox_copying.copied_lsn IS
   'outboxctl spill has copied every transaction that committed before this LSN.';
 
--- These values have their own table instead of a new column in outbox_registry. outbox_entry returns a row of
--- outbox_registry, and on PostgreSQL 18, a database session that has called that function would fail once the row type
--- changes.
+-- Holds the delay that an operator has set for an outbox with outbox_set_copy_after. Writers begin to store safety copies
+-- when Kafka has acknowledged nothing for that long. If copy_after is NULL, the outbox's writers store no copies at all.
+-- An outbox that uses the default delay has no row.
+--
+-- The delay has its own table, because adding a column to outbox_registry would change that table's row type. The function
+-- outbox_entry returns that row type. On PostgreSQL 18, a database session that has already called the function would fail
+-- after such a change.
 CREATE TABLE outbox_copy_times (
   outbox_table regclass PRIMARY KEY,
   copy_after interval
@@ -367,6 +529,31 @@ COMMENT ON COLUMN outbox_copy_times.copy_after IS 'NULL for never.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Holds events that Kafka has not acknowledged yet. Because the events are stored here, the slot may advance past them. The
+-- CDC relay (OutboxCdcSource) stores parked and held events in this table, and outboxctl spill stores spilled events.
+--
+-- - place is the event's sequence number, which rises in the order in which the slot delivers events. Spilled events are
+--   numbered separately, with negative numbers.
+-- - event_id is the event's ID. A malformed logical decoding message contains no event, so it gets a generated substitute
+--   ID.
+-- - lsn lets the relay recognize the event if the slot sends ("repeats") it again, for example after a restart. It is NULL
+--   for a fallback row, because the relay reads such a row from the outbox table and not from the slot.
+-- - stored_lsn is set only for a fallback row. It is the end of the WAL at the time when the relay stored the event here.
+--   The insert of the fallback row into the outbox table is in the WAL too, so the slot may deliver the same event a second
+--   time. This duplicate, "the slot's copy", can be recognized because its LSN is before stored_lsn.
+-- - aggregate_hash is a hash of the aggregate type and ID. It does not change if an operator corrects those values. Events
+--   with the same hash are sent in the order of place.
+-- - is_refused is true if the event has caused the Kafka Connect task to fail, through an error in Kafka, an SMT or a
+--   converter. It stays true when an operator releases the event for a retry.
+-- - holds_topic is true if all events of the topic have to wait for as long as this event is parked. Suppose that event A
+--   makes the task fail and is parked. Within ten minutes, while A is still parked, event B of the same topic also makes
+--   the task fail. holds_topic is then set for B.
+-- - column_names, column_types and column_texts contain those columns of the outbox row that the publication includes. For
+--   a malformed logical decoding message, they contain the message's prefix and content instead.
+-- - change is the raw pgoutput message of a spilled event. For an Insert message, the column "relation" has the Relation
+--   message that describes the table. Heartbeats are spilled too, because the offset that Kafka Connect has stored for the
+--   connector can refer to a heartbeat.
+--
 -- This table deliberately has no column named aggregate_type. Programs that read a publication of all tables recognize an
 -- outbox by that column, and must not mistake this table for an outbox.
 CREATE TABLE outbox_held (
@@ -429,6 +616,16 @@ COMMENT ON COLUMN outbox_held.column_texts IS
 COMMENT ON COLUMN outbox_held.change IS
   'For a spilled event, the Insert or Message of pgoutput, protocol version 1, in UTF-8 and UTC. An insert has its Relation message in relation. Heartbeats are spilled too, because an offset can name one.';
 
+-- Holds one row for each slot whose connector has been configured to park events in outbox_held.
+--
+-- - relay_session identifies the relay's current session, which is one connection to the slot. Only that session may add
+--   held events.
+-- - is_served is true if the slot's current connector sends ("releases") the held events. If it is false, those events stay
+--   in outbox_held. The current connector is the one that wrote the latest heartbeat.
+-- - last_place is the last sequence number that was assigned for outbox_held.place. session_place is the value that
+--   last_place had when the current session began.
+-- - operator_changes is incremented when an operator retries or discards events. The relay then reads its held events
+--   again.
 CREATE TABLE outbox_held_slots (
   slot_name text PRIMARY KEY,
   relay_session uuid NOT NULL,
@@ -443,6 +640,19 @@ COMMENT ON COLUMN outbox_held_slots.is_served IS
   'Whether the connector that wrote the latest heartbeat releases held events.';
 COMMENT ON COLUMN outbox_held_slots.session_place IS 'last_place when relay_session began.';
 
+-- Lists the events that an operator has discarded or corrected, so that the relay does not publish their originals. An
+-- original can reach the relay again in two ways: the slot can deliver ("repeat") it, or it can be among the spilled
+-- events. The relay omits the original if it matches an entry in this table. For a corrected event, the relay sends the
+-- corrected version in outbox_held instead.
+--
+-- There are two kinds of entry:
+-- - The entry for an event that came through the slot matches only the change with the same event ID and LSN. An operator
+--   can still have the event sent later, with the command outboxctl replay. The event then has another LSN, so it does not
+--   match the entry, and is published.
+-- - The entry for a fallback row names the outbox in fallback_of. The relay reads a fallback row from the outbox table, and
+--   so does not know its LSN. The slot may still deliver the insert of that row, at some LSN below the event's
+--   outbox_held.stored_lsn. The entry's column lsn therefore holds stored_lsn, and the entry matches every change of that
+--   outbox with the same event ID and a lower LSN.
 CREATE TABLE outbox_held_discards (
   slot_name text NOT NULL,
   lsn pg_lsn NOT NULL,
@@ -461,8 +671,29 @@ COMMENT ON TABLE outbox_held_discards IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- This small, frequently updated table lets outbox_mark_published distinguish the rows that the current slot has seen from
--- the rows that were written before that slot was created.
+-- Holds the state of the function outbox_mark_published. That function "marks" the RETAINED rows that the CDC relay has
+-- published, which means that it sets their column published_at. This small, frequently updated table has one row for each
+-- outbox. The current slot cannot deliver the outbox rows that were committed before the slot was created. This table lets
+-- the function tell those rows from the later ones.
+--
+-- A row of this table applies only while these four columns match the current setup:
+--
+-- - system_identifier identifies the PostgreSQL server. If a dump is restored to another server, the row does not apply
+--   there.
+-- - slot_name is the slot that the row applies to.
+-- - shards is the number of slots that share the outbox's events. If there are several, each slot is named
+--   <slot_name>_<shards>_<index of the shard>.
+-- - publication_entry lists the OIDs and versions (xmin) of the catalog rows that put the outbox table into the
+--   publication. These values change if the publication is altered, or if the outbox table is removed from the publication
+--   and added again. Events that were written while the publication was different may not have been published.
+--
+-- The remaining columns record the progress:
+--
+-- - baseline is the last value that had been assigned to the outbox's column "position" at a time when the slot was known
+--   to exist. Rows up to that position may have been committed before the slot was created, so they are never marked.
+-- - noted_positions lists the unmarked rows that were visible to the previous call of outbox_mark_published.
+-- - noted_lsn is the end of the WAL, which that call read after it had listed the rows. The commits of all those rows lie
+--   before this LSN, so the rows have been published once the slot has confirmed the LSN.
 CREATE TABLE outbox_marks (
   outbox_table      regclass NOT NULL,
   system_identifier bigint   NOT NULL,
@@ -492,8 +723,12 @@ COMMENT ON COLUMN outbox_marks.noted_lsn IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records the LSN at which a partition had all rows that it will ever get. A slot that has confirmed this LSN has confirmed
--- all rows of the partition.
+-- Stores the end LSN of each outbox partition whose day has ended. The end LSN is the end of the WAL at a time when no
+-- transaction could add a row to the partition any more. A slot that has confirmed this LSN has therefore confirmed all
+-- rows of the partition. The procedure outbox_drop_partitions records the LSN, and checks it before it drops the partition.
+--
+-- An LSN is a position in the WAL of one server. The column "cluster" identifies that WAL by the server's system identifier
+-- and timeline. If a restore or a failover changes that value, outbox_drop_partitions records the end LSN again.
 CREATE TABLE outbox_partition_ends (
   partition regclass    NOT NULL,
   ends      timestamptz NOT NULL,
@@ -512,6 +747,9 @@ COMMENT ON COLUMN outbox_partition_ends.cluster IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Stores the IDs of the events that an operator has discarded, for example with outbox_discard. The row of a discarded
+-- event is marked as published, although the event was never sent. A replay, which is an operator's request to send stored
+-- events again, uses this table to omit such events unless the operator names them by ID.
 CREATE TABLE outbox_discarded (
   outbox_table regclass NOT NULL,
   id uuid NOT NULL,
@@ -523,9 +761,18 @@ COMMENT ON TABLE outbox_discarded IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Stores the period that each outbox's possible gap covers. These times have their own table instead of new columns in
--- outbox_registry. Adding a column there would break the cached plans of open database sessions, and would have to wait for
--- a running pg_dump.
+-- Stores the period that each outbox's possible gap covers, if the start of that period is known. outbox_record_gap writes
+-- the row, the view outbox_status shows the period, and outbox_clear_gap deletes the row.
+--
+-- - "since" is the start of the period. Every event up to that time had been delivered.
+-- - "until" is the end of the period. The gap does not affect later events.
+-- - "noted_at" shows whether "until" is still up to date. Every function that records a gap stores the current time in
+--   outbox_registry.possible_gap_at. Only outbox_record_gap also updates "until". When it does, it sets noted_at to the
+--   same time as possible_gap_at. So if those two columns differ, another function has recorded a later gap, and "until" is
+--   out of date. The period then ends at possible_gap_at.
+--
+-- These times have their own table instead of new columns in outbox_registry. Adding a column to outbox_registry would
+-- break the cached plans of open database sessions, and would have to wait for a running pg_dump.
 CREATE TABLE outbox_gap_starts (
   outbox_table regclass PRIMARY KEY,
   since        timestamptz NOT NULL,
@@ -538,6 +785,15 @@ COMMENT ON TABLE outbox_gap_starts IS
 COMMENT ON COLUMN outbox_gap_starts.until IS
   'Later events are not missing. It applies while noted_at equals the registry''s possible_gap_at.';
 
+-- Records when each slot was last retired. To retire a slot means to save its undelivered events in tables, and then to
+-- drop the slot on purpose. outbox_forget_slots writes the row. The moment of the retirement is stored both as an LSN
+-- (wal_end) and as a time (retired_at). Both values come from the server that had the slot.
+--
+-- The database may later move to another server, for example through a failover or a restore, and such a move can undo
+-- transactions. The offset that Kafka Connect has stored for a connector refers to a transaction, and the connector has to
+-- know whether that transaction has survived the move. If the moved database contains the slot's row in this table, it also
+-- contains everything that the original server had committed before the retirement. So if the offset is from before the
+-- retirement, its transaction has survived. outbox_cdc_precedes_retirement makes this comparison.
 CREATE TABLE outbox_retirements (
   slot_name  text PRIMARY KEY,
   wal_end    pg_lsn NOT NULL,
@@ -549,6 +805,33 @@ COMMENT ON TABLE outbox_retirements IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Lists the outboxes, each with its slot, its publication and its kind of relay. The write functions are generated from
+-- these rows, and the relays update the rows when they register. These columns need an explanation:
+--
+-- - slot_name and publication_name lack the suffix of a shard. The view outbox_shards has the full names.
+-- - relay is "cdc" or "polling" once a relay of that kind has registered, and "switching" once relays of both kinds have
+--   registered. relay_since is the time at which that value, or the slot, was last changed.
+-- - messages_until is the latest commit time of a logical decoding message that the relay accepts. It is infinity while the
+--   relay is configured to read such messages, and only then does the write function <table>_emit write them. When the
+--   function stops writing messages, open transactions can still commit some. The column then gets a finite time, which is
+--   the deadline for those commits.
+-- - publication_entry identifies the catalog rows that put the table into its publications. The CDC relay computes the
+--   value with the function outbox_publication_entry, and stores it each time it checks the outbox. If the function later
+--   returns a different value, a publication has been changed.
+-- - retired_after is set while the outbox's slot is retired, which means given up on purpose. The script
+--   recovery/retire_slot.sql sets it to the last value of the outbox's column "position", and admin/3_slot.sql clears it.
+--   In between, writers store every event as a fallback row.
+-- - possible_gap and possible_gap_at are the reason and the time of the latest possible gap.
+-- - adopted_publication names the publication of an earlier connector, if outbox_adopt took it over together with that
+--   connector's slot. Other programs may need the updates and deletes that this publication includes, so outboxctl neither
+--   restricts the publication to inserts nor drops it.
+-- - publish_errors, publish_error, publish_error_at and quarantined_events hold what the relays report through
+--   outbox_relay_report.
+-- - binary_payloads is true once a relay has reported that it can publish binary payloads and tombstones. A call of
+--   outbox_allow_binary can also set the column, before a relay has started.
+-- - text_only_relays lists the relays that have reported that they cannot publish binary payloads and tombstones. A CDC
+--   relay is listed under its slot's name, and the polling relay as "polling relay". The write functions refuse binary
+--   payloads and tombstones while a listed relay serves the outbox. The entry of a former relay has no effect.
 CREATE TABLE outbox_registry (
   outbox_table        regclass    NOT NULL,
   slot_name           text        NOT NULL,
@@ -594,6 +877,16 @@ COMMENT ON COLUMN outbox_registry.text_only_relays IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Lists the running and the ended replays. A replay republishes events that are still in the outbox table.
+-- outbox_replay_start inserts the row of a replay, and outbox_replay_step and outbox_replay_cancel update it.
+--
+-- - "id" is sent with each replayed event, in the record header outboxReplayId.
+-- - "for_consumer" names the one consumer that is to apply the events again. The inboxes of other consumers skip a replayed
+--   event as a duplicate. If the column is NULL, no consumer is exempt from that check for duplicates.
+-- - "events" is the number of events that were selected for the replay, and "sent" is the number that have been handed to
+--   the relay. If "sent" is lower in a completed replay, the remaining events were deleted from the outbox before the
+--   replay reached them.
+-- - "rate" is the limit in events per second that outboxctl uses when it resumes an interrupted replay.
 CREATE TABLE outbox_replays (
   id           uuid        NOT NULL,
   outbox_table regclass    NOT NULL,
@@ -620,6 +913,8 @@ COMMENT ON COLUMN outbox_replays.sent IS
 COMMENT ON COLUMN outbox_replays.rate IS
   'The events per second at which outboxctl resumes it; 0 for no limit, NULL for the default. The SQL functions ignore it.';
 
+-- Lists the outbox rows that the running replay of each outbox has yet to send. outbox_replay_start fills the queue, and
+-- outbox_replay_step empties it. Housekeeping does not delete an outbox row while it is listed here.
 CREATE TABLE outbox_replay_queue (
   outbox_table regclass    NOT NULL,
   position     bigint      NOT NULL,
@@ -631,6 +926,10 @@ CREATE TABLE outbox_replay_queue (
 
 COMMENT ON TABLE outbox_replay_queue IS 'Private: the rows that the running replay of each outbox has yet to send.';
 
+-- Lists the outbox rows that an open transaction has "unmarked", by setting their published_at back to NULL so that they
+-- are published again. The trigger function outbox_note_unmarked adds the entries. When the transaction commits,
+-- outbox_replay_unmarked deletes the entries and replays the rows. No entry outlives its transaction, so the table can be
+-- unlogged.
 CREATE UNLOGGED TABLE outbox_unmarked (LIKE outbox_replay_queue INCLUDING INDEXES);
 
 COMMENT ON TABLE outbox_unmarked IS
@@ -638,6 +937,33 @@ COMMENT ON TABLE outbox_unmarked IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Holds the state of spilling for each slot whose connector can send spilled events. The connector OutboxCdcSource creates
+-- the row through outbox_cdc_spill_reader, and "outboxctl spill" updates it. The spilled changes themselves are in
+-- outbox_held. Each has a negative sequence number there, in the column "place".
+--
+-- A "session" is one connection of the connector to the slot. The columns are:
+--
+-- - relay_session identifies the only session that may read the spilled changes. A spill clears this column, so that the
+--   connector has to begin a new session. The old session must not continue, because it does not know of the newly spilled
+--   changes. Its stream from the slot would either lack those changes or deliver them a second time.
+-- - is_served says whether the connector that wrote the latest heartbeat sends spilled events.
+-- - obstacle is the reason why the connector's configuration rules out spilling, or NULL if spilling is allowed. For
+--   example, the connector may have settings that spilled events would bypass.
+-- - checked_at is the time at which "outboxctl spill" last checked the slot.
+-- - last_place is the place of the last spilled change. It starts far below zero, so that it stays negative as it rises.
+-- - last_lsn, last_transaction and last_micros are the end LSN, the ID and the commit time (in microseconds) of the last
+--   spilled transaction. A spill advances the slot past that transaction, but a crash can undo that step. The connector
+--   then has to advance the slot again. It does so only if it finds that same transaction in the slot. A matching LSN does
+--   not prove that the transaction is the same, so the ID and the commit time must match too.
+-- - offset_micros identifies a source offset to which the connector must not advance the slot. The value is the commit time
+--   in that offset. When a session begins, the connector normally advances the slot to the offset that Kafka Connect has
+--   stored. But if spilled changes are still waiting at that moment, the stored offset does not prove that they were sent.
+--   outbox_cdc_spill_reader then records the offset in this column.
+-- - system_identifier identifies the PostgreSQL cluster on which the latest session began.
+-- - inherited_place is the place of the last change that was spilled before the database moved to another cluster. It
+--   matters only after such a move. The connector normally compares LSNs to decide whether a change comes before or after a
+--   fallback row. That comparison does not work for the changes up to this place, because their LSNs belong to the old
+--   cluster's WAL.
 CREATE TABLE outbox_spills (
   slot_name text PRIMARY KEY,
   relay_session uuid,
@@ -669,6 +995,11 @@ COMMENT ON COLUMN outbox_spills.inherited_place IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Lists the records of the quarantine topic that "outboxctl quarantine" has retried or discarded. Kafka cannot delete
+-- single records from a topic, so the command reads this table to skip the records that it has already resolved.
+--
+-- The column "record" identifies a record by its event ID and its LSN, in the form ID@LSN. If the record has no LSN, its
+-- partition and offset are used instead.
 CREATE TABLE outbox_quarantine_resolved (
   record      text        NOT NULL,
   outcome     text        NOT NULL CHECK (outcome IN ('retried', 'discarded')),
@@ -680,6 +1011,12 @@ CREATE TABLE outbox_quarantine_resolved (
 COMMENT ON TABLE outbox_quarantine_resolved IS
   'Private: the records of the quarantine topic that outboxctl has retried or discarded. A topic cannot delete single records.';
 
+-- Stores the quarantined events that do not fit into their records in the quarantine topic. Such a record omits at least
+-- one column of the event, so a retry needs the full event from this table. The CDC connector inserts the row through
+-- outbox_cdc_keep_quarantined. The row stays until "outboxctl quarantine" retries or discards the event.
+--
+-- "table_name" is the event's outbox as schema.table, in the form in which the quarantine record names it. "column_texts"
+-- is a JSON object with the texts of the event's columns.
 CREATE TABLE outbox_quarantined (
   table_name text NOT NULL,
   event_id uuid NOT NULL,
@@ -693,6 +1030,12 @@ COMMENT ON COLUMN outbox_quarantined.table_name IS 'schema.table, as the record 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Holds the topics that each relay lists in its setting explicit.topics. An event normally goes to the topic that its
+-- aggregate type selects, but a writer may name one of the listed topics instead. outbox_note_topics writes the rows, and
+-- outbox_topic_condition derives from them which topics the write functions accept.
+--
+-- relay_name is the slot name of a CDC relay, 'polling relay' for every polling relay, or 'no relay' for a list from
+-- outbox_allow_topics. declared_at is the time at which the list was recorded or last renewed.
 CREATE TABLE outbox_relay_topics (
   outbox_table regclass NOT NULL,
   relay_name text NOT NULL,
@@ -700,13 +1043,27 @@ CREATE TABLE outbox_relay_topics (
   declared_at timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp()
 );
 
--- The whole row is the replica identity, because a long list of topics would not fit into a key.
+-- The table needs a replica identity, because updates and deletes would otherwise fail under a publication FOR ALL TABLES.
+-- The whole row serves as that identity. The table has no primary key, because a long list of topics would not fit into an
+-- index entry.
 ALTER TABLE outbox_relay_topics REPLICA IDENTITY FULL;
 
 COMMENT ON TABLE outbox_relay_topics IS 'Private: the explicit.topics that each relay has declared.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns whether the write functions of an outbox accept binary payloads and tombstones, which are records with a null
+-- value. "entry" is the outbox's row in outbox_registry. The function is called when the write functions are generated, and
+-- by other functions that need to know whether such events can be written.
+--
+-- Not every relay can publish such events, so a relay reports whether it can when it registers. The result is true if both
+-- of these conditions hold:
+--
+-- - The column binary_payloads is true. It is set when a relay reports that it can publish such events, or by a call of
+--   outbox_allow_binary.
+-- - None of the outbox's current relays is in the column text_only_relays, which lists the relays that have reported that
+--   they cannot publish such events. That array identifies a CDC relay by its slot name, and every polling relay by the
+--   name 'polling relay'.
 CREATE FUNCTION outbox_accepts_binary(entry outbox_registry) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -723,6 +1080,16 @@ COMMENT ON FUNCTION outbox_accepts_binary(outbox_registry) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Lets the write functions of an outbox accept binary payloads and tombstones, even if no relay has started yet. A
+-- tombstone is a record with a null value. The outbox's owner, "outboxctl install" and outbox_allow_topics call this
+-- function.
+--
+-- A connector can publish such events only if its value converter is OutboxConverter. When a relay registers, it reports
+-- whether it can publish them. Without a call of this function, the write functions refuse such events until a relay has
+-- reported that it can.
+--
+-- The result says whether the write functions accept such events after the call. It is false if a registered relay has
+-- reported that it cannot publish them.
 CREATE FUNCTION outbox_allow_binary(outbox regclass DEFAULT 'outbox') RETURNS boolean
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -741,12 +1108,21 @@ COMMENT ON FUNCTION outbox_allow_binary(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Adds a form of each write function that takes six text arguments. Without it, a call with six untyped arguments is
--- ambiguous, because it fits the form for one event and the form for arrays equally well. The only form that PostgreSQL
--- prefers to both of them is a form with six text arguments. However, PostgreSQL also chooses the text form if a call gives
--- a type for just one of the first three arguments. A driver would then infer text for the last three, and could no longer
--- pass a JSON object or a
--- UUID. This form is therefore created only on request.
+-- Adds an overload with six text arguments to each write function of an outbox. The outbox's owner calls
+-- outbox_allow_untyped if an application cannot cast the arguments of its calls.
+--
+-- A write function has a "row form", which writes one event, and an "array form", which writes several events. A call with
+-- six untyped arguments fits both forms equally well, so PostgreSQL rejects the call as ambiguous. The only overload that
+-- PostgreSQL prefers to both forms is one with six text arguments. This text overload converts its arguments and calls the
+-- row form.
+--
+-- The text overload is created only on request, because it can break calls that work without it. Suppose that a call gives
+-- a type for just one of the first three arguments, and none for the payload, the headers and the event ID. PostgreSQL
+-- chooses the text overload for this call too, and so infers the type text for the last three arguments. A driver that
+-- encodes each value by its inferred type can then pass only strings for them, and not a JSON object or a UUID.
+--
+-- The parameters of the text overload have no names, so that a call in named notation (payload => ...) never resolves to
+-- it.
 CREATE FUNCTION outbox_allow_untyped(outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -771,18 +1147,29 @@ COMMENT ON FUNCTION outbox_allow_untyped(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Checks the event rules in a function, which is faster than separate constraints. PostgreSQL prepares a constraint
--- again for each statement, but keeps the plans of a function.
+-- Checks a row of an outbox against the eight standard rules for events, such as the limit on the payload's size. It
+-- returns true, or raises the error that the separate check constraint of the violated rule would raise. One function is
+-- faster than eight constraints, because PostgreSQL prepares a constraint again for each statement, but keeps the plans of
+-- a function.
 --
--- The checks are skipped only while outbox_mark_published marks rows, which it announces with the setting outbox.marking. A
--- value in published_at is not enough to skip them, because CDC also publishes a row that is inserted with that column set.
--- A row is checked again when its published_at is reset to NULL.
+-- An outbox starts with one check constraint for each rule. outbox_merge_constraints then merges these constraints: it adds
+-- the constraint merged_event_rules, which calls this function and passes the row's tableoid as "outbox". The merge also
+-- turns each of the eight constraints into a placeholder, CHECK (true), with the same name. The table's owner can still
+-- switch a rule off, by dropping or replacing its placeholder.
 --
--- outbox_merge_constraints makes the table call this function, and leaves a placeholder constraint, CHECK (true), for each
--- rule. The table's owner switches a rule off by dropping or replacing its placeholder. A placeholder can also seem to be
--- missing because it has been renamed, or because the transaction's snapshot is from before outbox_merge_constraints ran.
--- In these two cases, the rule still applies. The worker of a logical replication subscription passes 0 as "outbox". Its
--- rows are accepted, because the publishing database has checked them.
+-- The function takes these steps:
+-- 1. It skips the checks if an update only "marks" the row as published. To mark a row, housekeeping and polling relays
+--    turn on the setting outbox.marking, and set published_at to a time after the start of their transaction. The function
+--    requires both of these signs, and also that the role has the privilege to update published_at. The time alone would
+--    prove nothing: a writer could insert a row with such a time, and CDC would publish the unchecked row. An update that
+--    resets published_at to NULL is checked as usual.
+-- 2. It evaluates all eight rules. If the row violates a rule, the function looks for the rule's placeholder. A missing
+--    placeholder normally means that the owner has switched the rule off, so the function ignores the violation. In two
+--    cases, however, the rule applies even though its placeholder is not found. In the first case, the table has a
+--    placeholder that has been renamed, and that may belong to this rule. In the second case, the transaction's snapshot is
+--    from before the merge, and so shows no placeholders at all.
+-- 3. It raises the error for the violated rule, unless "outbox" is 0. The row's tableoid is 0 when the worker of a logical
+--    replication subscription writes the row. Such a row is accepted, because the publishing database has checked it.
 CREATE FUNCTION outbox_check_event(
   outbox oid, aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb, published_at timestamptz)
 RETURNS boolean
@@ -837,10 +1224,19 @@ COMMENT ON FUNCTION outbox_check_event(oid, text, text, text, jsonb, jsonb, time
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Creates an overload of the write function <table><mode>, where "mode" is a suffix such as _write. The overload converts
--- its arguments, and calls the existing form that has the argument types wrapped_types. The overload is given the
--- owner and the privileges of that form. Nothing happens if the overload already exists, or if the form to be called is
--- missing.
+-- Creates an overload of the write function <table><mode>, where "mode" is a suffix such as _write. The new overload
+-- converts its arguments, and forwards the call to an existing overload. It is given the owner and the privileges of that
+-- existing overload. outbox_generate_functions and outbox_allow_untyped call this function.
+--
+-- - wrapped_types lists the argument types of the existing overload.
+-- - parameters is the parameter list of the new overload, and types lists only the types of those parameters.
+-- - arguments lists the expressions that the new overload passes to the existing one.
+-- - purpose becomes the COMMENT of the new overload.
+--
+-- The function does nothing if the overload with wrapped_types is missing, or is not one of our generated functions. It
+-- recognizes a generated function by its source, which begins with the line in the constant made_here. The function also
+-- does nothing if the new overload has already been created. That overload only forwards the call, so it never has to be
+-- replaced.
 CREATE FUNCTION outbox_create_overload(
   outbox regclass, mode text, wrapped_types text, parameters text, types text, arguments text, purpose text) RETURNS void
 LANGUAGE plpgsql VOLATILE
@@ -883,13 +1279,29 @@ COMMENT ON FUNCTION outbox_create_overload(regclass, text, text, text, text, tex
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Creates or replaces one form of the write function <table><suffix>: the row form, which writes one event, or the array
--- form, which writes several. A function that exists keeps its privileges. A function that would not change is not
--- replaced, because a relay also runs this code, and an event trigger may refuse that relay's DDL.
+-- Creates or replaces one overload of the write function <table><suffix>, such as outbox_write. That overload is either the
+-- row form, which writes one event, or the array form, which writes several. outbox_generate_writers calls this function.
 --
--- It fails if a function with this name is not ours, even if its argument types differ, because PostgreSQL would call that
--- function instead of ours whenever it fits a caller's arguments better. It also fails if a function of ours belongs to a
--- role other than the table's owner, because CREATE OR REPLACE would keep that owner.
+-- - entry is the outbox's row in outbox_registry.
+-- - element_type is the result type of the row form. The array form returns an array of that type.
+-- - settings holds further SET clauses for the write function.
+-- - statements is the PL/pgSQL code that writes the events.
+-- - purpose is the part of the write function's COMMENT that describes its write mode.
+--
+-- The source of each generated function contains the comment line in the constant made_here. A function counts as ours if
+-- its source contains that line. The steps are:
+--
+-- 1. Fail if the schema has a function with this name that is not ours, even if it has other argument types. PostgreSQL
+--    would call that function in place of ours whenever it fits a caller's arguments better. Also fail if our function
+--    belongs to a role other than the table's owner. A write function runs with its owner's privileges, and CREATE OR
+--    REPLACE would not change that owner.
+-- 2. Build the signature and the body. The parameters of the row form have the names of the table's columns, so callers can
+--    pass them by name. <table>_emit also depends on these names: its body contains copies of the table's constraint
+--    conditions, and the column names in those conditions then refer to the parameters.
+-- 3. Return if the existing function would not change. This avoids needless DDL, because a relay also runs this code, and a
+--    PostgreSQL event trigger may refuse DDL from the relay's role.
+-- 4. Create or replace the function. An existing function keeps its privileges. A new function gets the same owner as the
+--    table, and PUBLIC may not call it.
 CREATE FUNCTION outbox_create_writer(
   entry outbox_registry, suffix text, is_row_form boolean, element_type regtype, settings text, statements text, purpose text
 ) RETURNS void
@@ -966,8 +1378,9 @@ COMMENT ON FUNCTION outbox_create_writer(outbox_registry, text, boolean, regtype
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Replaces the placeholders in a template with the values in "parts". The inserted values are not searched for further
--- placeholders, so they can safely contain any text that a user has supplied.
+-- Replaces each placeholder {{name}} in a template with the member of that name in the JSON object "parts". It fails if the
+-- member is missing or null. The functions that generate the source of the write functions call it. The inserted values are
+-- not searched for further placeholders, so they can safely contain any text that a user has supplied.
 CREATE FUNCTION outbox_fill(template text, parts jsonb) RETURNS text
 LANGUAGE plpgsql IMMUTABLE
 SET search_path = pg_catalog, pg_temp
@@ -989,8 +1402,9 @@ COMMENT ON FUNCTION outbox_fill(text, jsonb) IS 'Private: replaces each {{name}}
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the qualified name of the function that writes to an outbox in the given mode. A partitioned outbox has no
--- function <table>_write, so for such an outbox the name of <table>_append is returned instead.
+-- Returns the qualified name of an outbox's write function <table><suffix>, where "suffix" is _write, _append or _emit. A
+-- partitioned outbox has no function <table>_write, so for such an outbox the name of <table>_append is returned instead.
+-- The functions that forward the rows of an adopted table to an outbox use this name.
 CREATE FUNCTION outbox_function_name(outbox regclass, suffix text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1003,10 +1417,23 @@ COMMENT ON FUNCTION outbox_function_name(regclass, text) IS 'Private: part of ou
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Generates all write functions of an outbox, including their wrappers and overloads. It first relaxes the table's
--- constraints for binary payloads, because <table>_emit contains a copy of the constraints. It also creates the trigger
--- that publishes a row again when its published_at is set to NULL. The overload for an array of text IDs takes its other
--- arrays as varchar[]. A call that leaves only the IDs untyped therefore still resolves to the form with uuid[].
+-- Generates all write functions of an outbox. "entry" is the outbox's row in outbox_registry. outbox_regenerate calls this
+-- function. The steps are:
+--
+-- 1. Relax the table's constraints, so that they allow binary payloads. This step comes first, because step 2 copies the
+--    constraints' conditions into the source of <table>_emit.
+-- 2. Generate <table>_write, <table>_append and <table>_emit. Each has a row form, which writes one event, and an array
+--    form, which writes several.
+-- 3. Create the trigger that publishes a row again when its published_at is set to NULL.
+-- 4. Create the wrappers, such as <table>_write_bytes. They write a binary payload, a tombstone (a record with a null
+--    value), or an event for a topic that the writer names.
+-- 5. Create overloads of the row form that take the aggregate ID as a bigint or a uuid.
+-- 6. Create an overload of the array form that takes the event IDs as text[] instead of uuid[].
+--
+-- The overload of step 6 must not make calls of the original array form ambiguous. Suppose that a call passes the IDs
+-- without a type, and the other arrays as text[]. The original takes those other arrays as text[]. If the overload did too,
+-- both functions would fit the call equally well. The overload therefore takes them as varchar[], so that the original fits
+-- better and PostgreSQL chooses it.
 CREATE FUNCTION outbox_generate_functions(entry outbox_registry) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -1071,11 +1498,18 @@ $function$;
 
 COMMENT ON FUNCTION outbox_generate_functions(outbox_registry) IS 'Private: part of outbox_regenerate.';
 
--- Changes an outbox's constraints on the headers and the payload's size, so that they allow binary payloads and
--- tombstones. It edits the existing conditions, so a size limit that the user has changed is kept. The new constraints are
--- added as NOT VALID only to avoid a scan of the table, since every existing row meets them. The function first takes a
--- lock that blocks no writer, and that makes PostgreSQL cancel an autovacuum of the table. Writers do queue behind the lock
--- request of ALTER TABLE, so that request times out after 200 ms.
+-- Changes an outbox's constraints on the headers and the payload's size, so that they allow binary payloads and tombstones.
+-- outbox_generate_functions calls this function. The function edits the existing conditions, so a size limit that the user
+-- has changed is kept. Every existing row meets the relaxed conditions. The new constraints are therefore added as NOT
+-- VALID, which avoids a needless scan of the table.
+--
+-- ALTER TABLE needs an exclusive lock, and writers queue behind a request for that lock. To keep their wait short, the
+-- function takes two locks, one after the other:
+--
+-- 1. It first requests SHARE UPDATE EXCLUSIVE. If an autovacuum of the table is running, this request waits until
+--    PostgreSQL has canceled the autovacuum. Neither the request nor the lock blocks writers.
+-- 2. ALTER TABLE then requests the exclusive lock, and no autovacuum can delay it. This request does block writers, so it
+--    times out after 200 ms.
 CREATE FUNCTION outbox_relax_constraints(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -1105,9 +1539,20 @@ $function$;
 
 COMMENT ON FUNCTION outbox_relax_constraints(regclass) IS 'Private: part of outbox_regenerate.';
 
--- Creates a wrapper, such as <table>_write_bytes, that calls the write function <table><mode>. "mode" is a suffix such as
--- _write. The wrapper is given the owner and the privileges of the function that it calls. A wrapper that would not change
--- is not replaced, because a relay also runs this code, and an event trigger may refuse that relay's DDL.
+-- Creates or replaces the wrapper <table><mode><suffix>, such as <table>_write_bytes, which calls the write function
+-- <table><mode> for one event. A new wrapper is given the owner and the privileges of that write function.
+-- outbox_generate_functions calls outbox_create_wrapper.
+--
+-- - "parameters" lists the wrapper's parameters that follow aggregate_type, aggregate_id and event_type.
+-- - "arguments" lists the two expressions that the wrapper passes as the payload and the headers.
+-- - "purpose" becomes the beginning of the wrapper's COMMENT.
+--
+-- No wrapper is created if the write function is missing, or if the wrapper's name is too long or is taken by a function
+-- that is not a generated wrapper. A generated wrapper is recognized by two signs: its source begins with the comment line
+-- in the constant made_here, and it has the same owner as the write function.
+--
+-- A relay also runs this code, and a PostgreSQL event trigger may refuse DDL from the relay's role. To avoid needless DDL,
+-- a wrapper that would not change is not replaced. outbox_create_writer follows the same rule.
 CREATE FUNCTION outbox_create_wrapper(outbox regclass, mode text, suffix text, parameters text, arguments text, purpose text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -1169,14 +1614,34 @@ COMMENT ON FUNCTION outbox_create_wrapper(regclass, text, text, text, text, text
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Generates the row form and the array form of <table>_append, <table>_write and <table>_emit for the registered relay.
--- The row form writes one event, and the array form writes several. A write mode is only a preference: if the relay could
--- not read an event in that mode, the generated function writes the event in a mode that the relay can read.
+-- Generates an outbox's write functions <table>_append, <table>_write and <table>_emit, to suit the registered relay. Each
+-- write function gets two overloads: the row form writes one event, and the array form writes several. "entry" is the
+-- outbox's row in outbox_registry. outbox_generate_functions calls this function.
 --
--- Logical decoding messages are used only with one shard, because every shard would publish every message. They are also
--- not used if a constraint of the table reads a column that a message lacks. On PostgreSQL 15 and later, the generated
--- _write and _emit functions set stats_fetch_consistency to none. Without that setting, a long transaction would keep
--- seeing the slot's statistics as it first read them.
+-- <table>_append implements the write mode RETAINED, and always writes rows that stay in the table. <table>_write
+-- implements TRANSIENT, and <table>_emit implements WAL_MESSAGE. These two functions use their own mode only if the relay
+-- can read events in that mode. What they write therefore depends on the registry:
+--
+-- - With a polling relay, they write rows that stay in the table.
+-- - If a CDC relay and a polling relay have both registered (entry.relay is 'switching'), they write fallback rows.
+-- - If the slot has been dropped on purpose (entry.retired_after is set), they also write fallback rows.
+-- - In all other cases, they first check that the outbox's slots work. If the slots work, each function writes in its own
+--   mode. If not, it writes fallback rows.
+--
+-- Even when the slots work, <table>_emit writes logical decoding messages only if all of the following conditions are met.
+-- Otherwise it writes rows.
+--
+-- - The relay reads logical decoding messages.
+-- - The outbox has only one shard. With several shards, every shard would publish every message.
+-- - The table's constraints use only columns that a message also contains. A message could not be checked against a
+--   constraint on any other column.
+--
+-- A partitioned outbox gets no <table>_write. Under SERIALIZABLE, that function uses ctid to delete the rows that it has
+-- just inserted, and a ctid is not unique across partitions.
+--
+-- The check of the slots reads each slot's statistics. By default, a long transaction would keep seeing the statistics as
+-- it first read them. To prevent that, <table>_write and <table>_emit set stats_fetch_consistency to none on PostgreSQL 15
+-- and later.
 CREATE FUNCTION outbox_generate_writers(entry outbox_registry) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -1240,6 +1705,27 @@ COMMENT ON FUNCTION outbox_generate_writers(outbox_registry) IS 'Private: part o
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Makes writes cheaper by merging the eight standard check constraints of each outbox into one constraint,
+-- merged_event_rules. That constraint calls outbox_check_event, which tests the same rules faster. outbox_merge_constraints
+-- runs when the schema is installed, and an outbox's owner can call it again later.
+--
+-- Each of the eight constraints stays under its name as a placeholder, CHECK (true). outbox_check_event enforces a rule
+-- only while its placeholder exists. A user's script that drops or replaces one of these constraints by name therefore
+-- still switches that rule off.
+--
+-- Unless the table is empty, the placeholders and merged_event_rules are added as NOT VALID, so that PostgreSQL does not
+-- scan the table. The function skips an outbox in these cases:
+--
+-- - The user has changed or dropped one of the eight constraints.
+-- - The table is partitioned. On such a table, a NOT VALID constraint can deadlock a parallel pg_restore.
+-- - The caller lacks the privileges of the table's owner, or the constraints are already merged.
+--
+-- The function takes two locks on each outbox that it changes, and fails if a lock request times out:
+--
+-- 1. It first requests SHARE UPDATE EXCLUSIVE. This request may have to wait until an autovacuum of the table has been
+--    cancelled, but it blocks no writer.
+-- 2. ALTER TABLE then requests an exclusive lock. Writers queue behind this second request, so its timeout is short. The
+--    timeout is 200 ms divided by the number of outboxes to change, but at least 10 ms.
 CREATE FUNCTION outbox_merge_constraints() RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -1279,6 +1765,19 @@ COMMENT ON FUNCTION outbox_merge_constraints() IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Records which kinds of event a relay can publish, so that the write functions can refuse the other kinds. The accepted
+-- kinds are part of the generated code of the write functions. So if the recorded kinds have changed, this function also
+-- regenerates the write functions.
+--
+-- outbox_cdc_register and outbox_polling_register call this function when a relay registers. relay_name is the slot name of
+-- a CDC relay, or 'polling relay' for every polling relay. The function records two facts:
+--
+-- 1. Whether the relay can publish binary payloads and tombstones. A tombstone is a record with a null value. The relay
+--    passes the answer in carries_bytes, and the function stores it in outbox_registry. If carries_bytes is NULL, the
+--    stored answer stays unchanged.
+-- 2. The relay's explicit topics. These are the topics that a writer may name for an event, instead of the topic that the
+--    aggregate type selects. The relay passes them as a comma-separated list in the PostgreSQL setting
+--    outbox.explicit_topics. If that setting is missing, the recorded list is empty.
 CREATE FUNCTION outbox_note_payloads(outbox regclass, relay_name text, carries_bytes boolean) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -1304,10 +1803,16 @@ COMMENT ON FUNCTION outbox_note_payloads(regclass, text, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Raises the error that PostgreSQL raises for a NULL in a NOT NULL column, with the same fields, but without the
--- event's content. The write functions call it as an argument of coalesce, and pass NULL as null_column if the event is
--- valid. The function is STRICT, so PostgreSQL then returns NULL without running it, and coalesce goes on to its next
--- argument.
+-- Raises the error that PostgreSQL raises for a NULL in a NOT NULL column, with the same fields, but without the event's
+-- content. The write function <table>_emit writes a logical decoding message, which PostgreSQL does not check against the
+-- table's constraints. <table>_emit therefore checks the event itself, and uses this function to raise the error.
+--
+-- <table>_emit checks and writes an event in one expression of this form:
+--   coalesce(outbox_refuse_null(...), outbox_refuse(...), <write the message>)
+--
+-- If a required column is NULL, <table>_emit passes that column's name as null_column, and this function raises the error.
+-- Otherwise null_column is NULL. This function is STRICT, so PostgreSQL then returns NULL without running it, and coalesce
+-- goes on to its next argument. The result type is pg_lsn only because writing the message returns that type.
 CREATE FUNCTION outbox_refuse_null(schema_name text, table_name text, null_column text) RETURNS pg_lsn
 LANGUAGE plpgsql STRICT
 SET search_path = pg_catalog, pg_temp
@@ -1321,8 +1826,9 @@ $function$;
 
 COMMENT ON FUNCTION outbox_refuse_null(text, text, text) IS 'Private: part of the write functions.';
 
--- Raises the error that PostgreSQL raises for a violated check constraint, with the same fields, but without the
--- event's content. Like outbox_refuse_null, it is STRICT, so it does not run if broken_rule is NULL.
+-- Raises the error that PostgreSQL raises for a violated check constraint, with the same fields, but without the event's
+-- content. broken_rule is the name of the constraint. <table>_emit calls this function in the same way as
+-- outbox_refuse_null. It is STRICT too, so it does not run if broken_rule is NULL.
 CREATE FUNCTION outbox_refuse(schema_name text, table_name text, broken_rule text) RETURNS pg_lsn
 LANGUAGE plpgsql STRICT
 SET search_path = pg_catalog, pg_temp
@@ -1338,8 +1844,9 @@ COMMENT ON FUNCTION outbox_refuse(text, text, text) IS 'Private: part of the wri
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Raises the error for a write that has affected fewer rows than it was given events, as happens if a trigger or a rule
--- skips rows.
+-- Raises the error for a write that has affected fewer rows than it was given events. That happens if a user's trigger or
+-- rule on the outbox table skips rows. "given" is the number of events, and "seen" is the number of affected rows. The
+-- write functions and outbox_replay_through_slot call this function when the two numbers differ.
 CREATE FUNCTION outbox_refuse_trigger(outbox text, given bigint, seen bigint) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -1356,6 +1863,17 @@ COMMENT ON FUNCTION outbox_refuse_trigger(text, bigint, bigint) IS 'Private: par
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Generates the write functions of an outbox again, and returns the number of outboxes that it has processed. The source of
+-- the write functions depends on the registry, the table's constraints and the server's version. Functions that change the
+-- relay or other settings of an outbox therefore call this function, and so do migrations. Users call it after changing a
+-- constraint, or after a major upgrade of PostgreSQL.
+--
+-- If "outbox" is NULL, the function processes all outboxes. It then skips, with a warning, each outbox whose owner's
+-- privileges the caller lacks.
+--
+-- The function first deletes the registry entries of dropped tables, together with their rows in outbox_copies,
+-- outbox_copy_times and outbox_fallback. These rows identify a table by its OID. PostgreSQL could reuse that OID for a new
+-- table, to which the rows would then seem to belong.
 CREATE FUNCTION outbox_regenerate(outbox regclass DEFAULT NULL) RETURNS integer
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -1400,9 +1918,17 @@ COMMENT ON FUNCTION outbox_regenerate(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Lists the check constraints of an outbox. PostgreSQL prints a date, time or interval in a constraint according to the
--- session's settings. This function uses fixed values for those settings, so that sessions in different regions generate
--- the same write functions.
+-- Lists the check constraints of an outbox as they would read if they had not been merged. outbox_merge_constraints calls
+-- this function, and so does the code that generates the write functions.
+--
+-- An outbox starts with eight standard constraints. To make writes cheaper, outbox_merge_constraints merges them into the
+-- constraint merged_event_rules, and leaves a placeholder, CHECK (true), under each of the eight names. This function omits
+-- merged_event_rules, and returns the original condition for each placeholder. is_standard is true if the constraint is one
+-- of the eight, and the user has not changed it.
+--
+-- The returned conditions become part of the generated write functions. PostgreSQL prints a date, time or interval in a
+-- condition according to the session's settings. This function uses fixed values for those settings, so that sessions in
+-- different regions generate the same write functions.
 CREATE FUNCTION outbox_rules(outbox regclass) RETURNS TABLE (name name, condition text, is_standard boolean)
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp SET TimeZone = 'UTC' SET DateStyle = 'ISO' SET IntervalStyle = 'postgres'
@@ -1427,18 +1953,41 @@ COMMENT ON FUNCTION outbox_rules(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the body of a write function's array form, which writes several events. The body checks the arguments and then
--- runs the given statements. It refuses a read-only transaction, which includes every transaction on a standby, because
--- PostgreSQL itself would allow a logical decoding message in a read-only transaction.
--- The statements can rely on six arrays of the same length, no NULL among the IDs, and no header that names a topic.
+-- Returns the body of a write function's array form, which is the overload that writes several events. outbox_create_writer
+-- calls this function. "entry" is the outbox's row in outbox_registry, "parts" has the values for the {{placeholders}}, and
+-- "statements" is the code that writes the events.
 --
--- The generated body must keep the following text, because the tools of earlier releases find an outbox by it:
--- "coalesce(given.id, SCHEMA.outbox_uuidv7()".
+-- The generated body looks for two reserved headers:
 --
--- The body first searches the text of the headers for our header names, which is cheaper than parsing them. It also parses
--- headers that contain a Unicode escape, because an escape could spell such a name. For a JSON payload with an explicit
--- topic, the body checks the size itself, because the table's constraint would apply the higher limit that is meant for
--- binary payloads in Base64.
+-- - __connect.outbox.topic names an explicit topic, which is a topic that the writer has chosen for the event. The relay's
+--   setting explicit.topics must list that topic. For an event with an explicit topic, the column "payload" holds an
+--   "envelope". An envelope is a JSON object with the topic and the actual payload. The header repeats the topic only so
+--   that the write function can check it.
+-- - __connect.outbox.payload marks a binary payload or a tombstone. An event with an envelope is always marked as binary,
+--   even if its actual payload is JSON.
+--
+-- The generated body takes these steps:
+--
+-- 1. It refuses a read-only transaction, which includes every transaction on a standby. The check is needed because
+--    PostgreSQL itself would allow a logical decoding message (a WAL message) in a read-only transaction.
+-- 2. It checks that its six array arguments have the same length, and replaces each NULL among the IDs with a new ID.
+-- 3. It refuses an explicit topic that the relay does not list. It removes the header __connect.outbox.topic, so that the
+--    header is not stored.
+-- 4. If an envelope contains a JSON payload, the body checks the payload's size (check_size). The table's default
+--    constraint on the size is not enough here. The event is marked as binary, so the constraint would apply the higher
+--    limit that is meant for binary payloads in Base64.
+-- 5. If the outbox does not accept binary payloads and tombstones, the body refuses each event that has the header
+--    __connect.outbox.payload (refuse_binary).
+-- 6. It runs the code in "statements". That code can rely on six arrays of the same length, no NULL among the IDs, and no
+--    header that names a topic.
+--
+-- Parsing the JSON of the headers costs more than searching their text. So steps 3 and 5 first search the text for the name
+-- of the header that they need, and parse the JSON if they find that name. However, JSON can spell any character of a name
+-- as a Unicode escape, and the search would miss such a name. The body therefore also parses the headers if they contain
+-- such an escape (has_escape).
+--
+-- The tools of earlier releases find an outbox by searching the source of its write functions for the following text, so
+-- the generated body must keep it: "coalesce(given.id, SCHEMA.outbox_uuidv7()".
 CREATE FUNCTION outbox_template_array_form(entry outbox_registry, parts jsonb, statements text) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1528,10 +2077,20 @@ COMMENT ON FUNCTION outbox_template_array_form(outbox_registry, jsonb, text) IS 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns a statement that refuses every logical decoding message, if the outbox has a constraint that cannot be
--- checked for a message. It returns NULL if there is no such constraint. A constraint cannot be checked if it uses a column
--- that a message lacks. Nor can it be checked if it is a renamed placeholder. outbox_merge_constraints leaves a
--- placeholder, CHECK (true), for each standard rule, and only the placeholder's name identifies the rule.
+-- Tells whether an outbox has a check constraint that prevents writing its events as logical decoding messages. The write
+-- function <table>_emit normally writes such a message instead of a row. PostgreSQL applies no table constraint to a
+-- message, so <table>_emit has to check the constraints itself.
+--
+-- The result is NULL if every constraint can be checked for a message. Otherwise it is the text of a RAISE statement that
+-- names a constraint which cannot be checked. The only caller, outbox_generate_writers, ignores that text and only tests
+-- for NULL. If the result is not NULL, the caller makes <table>_emit write rows instead of messages.
+--
+-- A constraint cannot be checked for a message in two cases:
+--
+-- - The constraint uses a column that a message lacks, such as a column that the user has added.
+-- - The constraint is a renamed placeholder. outbox_merge_constraints combines the standard constraints of an outbox into
+--   one. Under the name of each original constraint, it leaves a placeholder, CHECK (true). Only that name shows which
+--   condition the placeholder stands for. If the user renames the placeholder, the condition is therefore unknown.
 CREATE FUNCTION outbox_template_emit_refusal(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1554,10 +2113,33 @@ COMMENT ON FUNCTION outbox_template_emit_refusal(regclass) IS 'Part of outbox_cr
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the statements for the mode WAL_MESSAGE, which writes no row, only a logical decoding message. The statements
--- check each event against the constraints of the outbox table, which are read from the catalog when the function is
--- generated. The checks run in the order that PostgreSQL uses for a row: first the columns that must not be null, then the
--- check constraints in the order of their names.
+-- Returns the statements of the write function <table>_emit for the mode WAL_MESSAGE, which writes no row, only a logical
+-- decoding message. outbox_generate_writers calls this function. "parts" has the values for the {{placeholders}}.
+--
+-- The write function has two overloads. The "row form" writes one event, and the "array form" writes several. is_row_form
+-- says for which overload the statements are meant.
+--
+-- The generated statements take these steps:
+--
+-- 1. They check each event against the rules of the outbox table, which are its constraints. The constraints are read from
+--    the catalog when the write function is generated. The checks run in the order that PostgreSQL uses for a row: first
+--    the columns that must not be null, then the check constraints in the order of their names. The row form passes an
+--    invalid event to the array form, which raises the error that names the violated rule.
+-- 2. They emit the message.
+-- 3. They write a WAL record that separates the message from any row that the transaction inserts next. A message has the
+--    LSN at which its WAL record ends, whereas a row has the LSN at which its record starts. A row that directly followed a
+--    message would therefore have the same LSN as the message. If the transaction also set a savepoint between the two,
+--    PostgreSQL could decode them in either order. The separating record gives the row a higher LSN than the message. To
+--    write that record, which no slot decodes, the statements call setval on the sequence outbox_separator.
+-- 4. They store a safety copy of each event, if copies are needed. Before these statements run, the write function checks
+--    the outbox's slots, and stores in a custom PostgreSQL setting whether copies are needed. The variable copy_setting
+--    holds the name of that setting.
+--
+-- Two details make the statements cheaper:
+-- - The row form assigns the result of emitting the message to an unused variable. It avoids PERFORM, which would start the
+--   executor.
+-- - In the array form, OFFSET 0 keeps PostgreSQL from flattening the subquery. A flattened query would parse each payload
+--   once for each rule.
 CREATE FUNCTION outbox_template_message(outbox regclass, parts jsonb, is_row_form boolean) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1658,9 +2240,27 @@ COMMENT ON FUNCTION outbox_template_message(regclass, jsonb, boolean) IS 'Privat
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the values for the placeholders in the templates of a write function. Each write function has a row form for
--- one event, and an array form for several events. Both forms are generated from the same templates, and differ only in
--- these values.
+-- Returns a JSON object with the values for the {{placeholders}} in the templates of a write function.
+-- outbox_generate_writers and outbox_create_writer call this function. Each write function has two overloads: the "row
+-- form" writes one event, and the "array form" writes several. Both forms are generated from the same templates, and differ
+-- only in these values.
+--
+-- The less obvious values are:
+--
+-- - events is a query that yields the events to be written. In the array form, it yields them in array order, by calling
+--   unnest for each array. These calls are in the SELECT list, where they step through their arrays together. Calling
+--   unnest in FROM would cost more.
+-- - given_ids and inserted_rows complete the conditions "id = ..." and "ctid = ...", which select the rows of the written
+--   events. In the row form, given_ids refers to the parameter "id" as $6, because in that condition the name "id" would
+--   mean the table's column.
+-- - require_inserted and require_deleted are statements that fail unless exactly one row for each event was inserted or
+--   deleted.
+-- - as_arrays lists the arguments with which the row form calls the array form.
+-- - call_append and call_write are calls that pass the function's events on to <table>_append and <table>_write. In both
+--   forms, call_append yields an array with the "position" of each inserted row.
+-- - topic_is_accepted is the condition that an explicit topic must meet. An explicit topic is one that the writer names for
+--   an event, instead of the topic that follows from the aggregate type.
+-- - max_json_record_bytes is the size limit of the column "payload" for a JSON event that has an explicit topic.
 CREATE FUNCTION outbox_template_parts(outbox regclass, is_row_form boolean) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1731,8 +2331,13 @@ COMMENT ON FUNCTION outbox_template_parts(regclass, boolean) IS 'Private: part o
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the statement with which the array form of a write function calls outbox_refuse_trigger. The tools of earlier
--- releases detect schema version V20 by the existence of this function, so it must not be removed.
+-- Returns the statement with which a write function reports that a trigger or rule has skipped some of its rows. The
+-- statement calls outbox_refuse_trigger, which is passed as refuse_trigger and raises the error. "seen" is an SQL
+-- expression for the number of affected rows. outbox_template_parts uses the statement for the array form, which is the
+-- overload that writes several events.
+--
+-- The tools of earlier releases detect schema version V20 by the existence of outbox_template_refusal, so this function
+-- must not be removed.
 CREATE FUNCTION outbox_template_refusal(outbox regclass, refuse_trigger regproc, seen text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1744,8 +2349,15 @@ COMMENT ON FUNCTION outbox_template_refusal(regclass, regproc, text) IS 'Private
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the statements for the mode RETAINED, whose rows stay until housekeeping removes them. If the outbox's slot has
--- been retired, which means dropped on purpose, the statements also flag the rows as fallback rows, so that the next relay
+-- Returns the statements of <table>_append for the mode RETAINED, whose rows stay until housekeeping removes them.
+-- outbox_generate_writers calls this function. "entry" is the outbox's row in outbox_registry, and "parts" has the values
+-- for the {{placeholders}}.
+--
+-- The statements insert the rows and return their values of the column "position". They fail if a user's trigger or rule on
+-- the table has skipped a row.
+--
+-- An operator can retire the outbox's slot, which means dropping it on purpose. No relay can then read the inserts from the
+-- WAL. If the slot is retired, the statements therefore also register the rows as fallback rows, so that the next relay
 -- reads them from the table.
 CREATE FUNCTION outbox_template_retained(entry outbox_registry, parts jsonb) RETURNS text
 LANGUAGE plpgsql STABLE
@@ -1781,10 +2393,23 @@ COMMENT ON FUNCTION outbox_template_retained(outbox_registry, jsonb) IS 'Private
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the body of a write function's row form, which writes one event by running the given statements. Nearly every
--- call writes one event, so for speed this form builds no arrays. If a call may have to be refused, the row form passes it
--- to the array form, which is the overload for several events. The array form then decides, and reports the reason for a
--- refusal.
+-- Returns the body of a write function's row form, which is the overload that writes one event. The other overload, the
+-- array form, writes several events. outbox_create_writer calls this function. "entry" is the outbox's row in
+-- outbox_registry, "parts" has the values for the {{placeholders}}, and "statements" is the code that writes the event.
+--
+-- Nearly every call writes one event, so for speed the row form builds no arrays. Each PL/pgSQL statement costs
+-- microseconds, so a single IF tests for all special cases, and an ordinary call goes straight on to the code in
+-- "statements". The body handles the special cases in this order:
+--
+-- 1. If the ID or the headers are NULL, the body replaces them with their defaults.
+-- 2. A writer can name an event's topic itself, provided that the relay's setting explicit.topics lists that topic. The
+--    topic is stored with the payload. The writer also passes the topic in the header __connect.outbox.topic, which only
+--    tells the body which topic to check. If the topic is accepted and the payload is not too large, the body removes that
+--    header, so that the header is not stored. If either check fails, the header stays, and step 3 applies.
+-- 3. Some calls may have to be refused. The body passes such a call to the array form, which decides whether to refuse it,
+--    and reports the reason. The condition is_for_array_form selects these calls. It is true if the transaction is
+--    read-only, or if the topic's header is still there after step 2. It is also true for a binary payload or a tombstone,
+--    if the outbox does not accept such events.
 CREATE FUNCTION outbox_template_row_form(entry outbox_registry, parts jsonb, statements text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1827,15 +2452,31 @@ COMMENT ON FUNCTION outbox_template_row_form(outbox_registry, jsonb, text) IS 'P
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the statements that write fallback rows unless every slot works, and that decide whether to store safety copies.
--- A session caches a successful check: see docs/development/rationale.md#why-is-the-check-of-the-slot-remembered-for-a-second.
--- PostgreSQL 14 reads the slot's statistics from a file, so functions generated there cache nothing.
+-- Returns the statements with which <table>_write and <table>_emit check the outbox's slots before they write.
+-- outbox_generate_writers calls this function, and "parts" has the values for the {{placeholders}}.
 --
--- A pooled connection finds its cache expired at nearly every write, so the check itself has to be cheap. It therefore
--- evaluates all conditions in one query. The cached result expires with the current second or WAL segment, which requires
--- reading the current LSN. Aurora has no current LSN unless logical replication is on, so the LSN is read only if the slots
--- have decoded a transaction, which proves that it is on. The block under IF false never runs. It only keeps the names of
--- the slots and publications in the function's source, where outboxctl finds them if the registry has been truncated.
+-- If a slot does not work, no relay would find the events in the WAL. The statements then write the events as fallback
+-- rows, and return. If every slot works, the statements decide whether to store safety copies.
+--
+-- The block under IF false never runs. It only keeps the names of the slots and publications in the write function's
+-- source, where outboxctl finds them if the registry has been truncated.
+--
+-- The check takes a large part of the time of a small transaction, so a database session caches a successful check in a
+-- PostgreSQL setting. See docs/development/rationale.md#why-is-the-check-of-the-slot-remembered-for-a-second.
+--
+-- - The session stores the "moment" of the check, which consists of the current second and the leading bytes of the current
+--   LSN. Later writes skip the check for as long as they compute the same moment.
+-- - PostgreSQL's limits on WAL invalidate a slot by whole segments, so a cached check must not outlast the current WAL
+--   segment. lsn_bytes, the number of leading bytes, is chosen so that those bytes change at least once per segment. The
+--   cached check therefore expires when the second or the segment ends.
+-- - On Amazon Aurora, the current LSN can be read only if logical replication is on. The statements therefore first read
+--   the statistics of the slots (slots_are_read). They read the LSN only if every slot has decoded a transaction, which
+--   proves that logical replication is on.
+-- - On PostgreSQL 14, reading those statistics means reading a file, and every write would have to do so. Write functions
+--   that are generated on that version therefore cache nothing.
+--
+-- A pooled connection rarely writes twice in a second, so despite the cache it repeats the check at nearly every write. To
+-- keep the check cheap, one query evaluates all of the check's conditions.
 CREATE FUNCTION outbox_template_slot_check(outbox regclass, parts jsonb) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1906,10 +2547,21 @@ $function$;
 
 COMMENT ON FUNCTION outbox_template_slot_check(regclass, jsonb) IS 'Private: part of outbox_regenerate.';
 
--- Returns the two fragments with which a write function decides whether to store safety copies. copying_is_due is a column
--- of the query that checks the slots, and decide_copying has the statements that follow a successful check. Only
--- outbox_needs_copies can decide that copies are needed. That function is expensive, so the fragments avoid calling it
--- where they can.
+-- Returns a JSON object with the two fragments of code with which a write function decides whether to store safety copies.
+-- outbox_template_slot_check calls this function, and inserts the fragments into its check of the slots.
+--
+-- Writers store copies when Kafka has acknowledged nothing for the outbox's delay, copy_after. The decision has two steps,
+-- because the full test, outbox_needs_copies, is expensive:
+--
+-- 1. copying_is_due is a cheap first test, which becomes a column of the query that checks the slots. Copying is "due" if
+--    the times in the table outbox_copying indicate that the delay has passed.
+-- 2. decide_copying has the statements that follow a successful check of the slots. If copying is not due, they decide
+--    against copies. If it is due, they let outbox_needs_copies decide. They store the decision, 'true' or 'false', in the
+--    PostgreSQL setting whose name is in copy_setting.
+--
+-- If copy_after is 0, every event is to be copied, so copying is due at practically every check. To avoid the expensive
+-- test each time, the database session then keeps the answer "copy" (true) for a minute before it calls outbox_needs_copies
+-- again.
 CREATE FUNCTION outbox_template_copy_decision(outbox regclass, parts jsonb) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1950,8 +2602,35 @@ COMMENT ON FUNCTION outbox_template_copy_decision(regclass, jsonb) IS 'Private: 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the statements for the mode TRANSIENT, which inserts and deletes in one call. The relay reads the insert from
--- the WAL, so the table stays empty.
+-- Returns the statements of <table>_write for the mode TRANSIENT, which inserts and deletes each row in one call. The relay
+-- reads the insert from the WAL, so the table stays empty. outbox_generate_writers calls this function, and "parts" has the
+-- values for the {{placeholders}}.
+--
+-- The statements form one IF with three branches. Each branch inserts the rows and deletes them again:
+--
+-- 1. The first branch (with_copies) also stores a safety copy of each event. Before these statements, the write function
+--    checks the slots and decides whether copies are needed. It stores that decision in the PostgreSQL setting that
+--    copy_setting names, and the branch runs if that setting is true.
+-- 2. The second branch runs under SERIALIZABLE, and deletes the rows by ctid. Deleting by ID would take a predicate lock on
+--    a page of the primary key's index, which makes concurrent writers fail with serialization errors.
+-- 3. The third branch runs at the other isolation levels, and deletes the rows by ID. A delete through the index lets
+--    PostgreSQL prune the dead rows from the table's page, so that the next insert can reuse the space.
+--
+-- The first branch is omitted if the outbox never stores copies, so the text of the second branch begins with IF. When the
+-- first branch is present, its text ends in the letters ELS, which join that IF to form ELSIF.
+--
+-- A user's trigger or rule on the table can skip or change a row. After the IF, the statements therefore check that one row
+-- was deleted for each event, and fail otherwise.
+--
+-- The "row form" is the overload of the write function for a single event. Its first branch is written differently:
+--
+-- - It uses three plain statements, because they cost less than one WITH query.
+-- - Its variables are qualified with the block's label, "inserted", so that they cannot be confused with columns that a
+--   user has added to the table.
+-- - It reads the LSN for the safety copy in the RETURNING clause of the INSERT, before any AFTER trigger on the table runs.
+--   This matters because copies are restored in the order of their LSNs. Suppose that the insert of event A fires a trigger
+--   that writes event B. If A's LSN were read after the trigger, it could be higher than B's, and B would be restored
+--   before A.
 --
 -- The generated write function turns sequential scans off, because the planner would otherwise choose a sequential scan to
 -- delete from a table that it considers empty. See
@@ -2050,9 +2729,9 @@ COMMENT ON FUNCTION outbox_template_transient(regclass, jsonb) IS 'Private: part
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Generates a UUIDv7. It does not use uuidv7() of PostgreSQL 18, so that a dump can be restored on any server version. The
--- UUID consists of the Unix time in milliseconds, 12 bits for the fraction of a millisecond, and random bits (RFC 9562,
--- method 3).
+-- Generates a UUIDv7. The write functions call it for an event that has no ID. The UUID consists of the Unix time in
+-- milliseconds, 12 bits for the fraction of a millisecond, and random bits (RFC 9562, method 3). This function does not use
+-- the built-in uuidv7() of PostgreSQL 18, so that a dump can be restored on any server version.
 CREATE FUNCTION outbox_uuidv7() RETURNS uuid
 LANGUAGE sql VOLATILE PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
@@ -2070,8 +2749,34 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Adopts an application's existing outbox table: from then on, a trigger forwards the table's inserts to one of our
--- outboxes. The procedure runs the steps of the adoption, and commits between them. A procedure that commits can have no
--- SET clause to fix its search_path, so the work is done in functions.
+-- outboxes. An operator calls this procedure, directly or with "outboxctl install --adopt".
+--
+-- Terms in this file:
+-- - The "previous relay" is the program that published the table's rows before the adoption.
+-- - A row is "waiting" if the previous relay would still send it.
+-- - To "mark" a row is to set the column in which the table records that a row is published, such as published_at.
+-- - The "mapping" says which column supplies each field of an event.
+--
+-- The procedure first prepares the adoption. It maps the columns, plans the adoption, and rehearses it with changes that it
+-- rolls back. Each of these tasks can refuse the adoption with an error. The procedure catches that error and raises it
+-- again, so that the caller sees the message without the call stack of the nested functions.
+--
+-- Some of these errors are "questions": doubts about the table that the caller has to resolve, usually by calling again
+-- with another argument. For example, a table may have a column that schedules a row for a later time. A forwarded row is
+-- sent at once, so the caller has to accept early sending with send_early => true.
+--
+-- The procedure then runs four steps (see outbox_adoption_step), and commits before each of them:
+-- 1. "start" creates the trigger, which at first writes new events to a queue.
+-- 2. "queue" adds the events that the previous relay has not published to the front of that queue.
+-- 3. "drain" moves events from the queue to the outbox.
+-- 4. "finish" empties the queue, and makes the trigger write directly to the outbox.
+--
+-- A first adoption locks the table against writers three times: in the rehearsal, in "start" and in "finish". The procedure
+-- can be called again for a table that is already adopted, to change the mapping. It then runs only the step "finish". Such
+-- a call does not commit, so it can be part of a migration's transaction.
+--
+-- PostgreSQL does not allow a procedure that commits to have a SET clause. This procedure therefore cannot set its own
+-- search_path, and leaves the work to functions that can.
 CREATE PROCEDURE outbox_adopt(
   source_table regclass, aggregate_type text DEFAULT NULL, event_type text DEFAULT NULL, columns jsonb DEFAULT NULL,
   header_columns text[] DEFAULT NULL, slot_name text DEFAULT NULL, publication_name text DEFAULT NULL, send_unpublished boolean DEFAULT NULL,
@@ -2128,10 +2833,23 @@ $function$;
 COMMENT ON PROCEDURE outbox_adopt(regclass, text, text, jsonb, text[], text, text, boolean, regclass, integer, interval, interval, text, text, boolean, boolean, boolean) IS
   'Forwards the inserts of an existing table to an outbox, starting with its waiting rows. It inspects the table and rehearses first, and refuses with a question where the table leaves doubt; dry_run stops after that. waiting is an SQL condition for the rows to send, and order_by lists the columns that order existing rows. send_updates says whether an update of a waiting row is an event. send_early accepts that scheduled rows are sent at once. aggregate_type and event_type are constants for a table without such columns. publication_name defaults to the table''s only publication. The waiting rows and sample_rows others must be valid events. Writers wait at most max_pause behind each attempt to lock the table, and each of the three locks is retried for `timeout`. The caller must also be a member of the table''s owner. It commits, so CALL it outside a transaction block. Call it again to resume, or to change the mapping; omitted arguments keep their values. Several tables can share an outbox.';
 
--- Rehearses the adoption to find what would fail later, and rolls its changes back. It takes the sample rows from the last
--- pages of the table, because those usually hold the newest rows. An adoption can mark each forwarded row by setting the
--- table's own "published" column, and the rehearsal can show that this fails. The adoption then does not mark rows. That
--- changes which unique indexes of the table are a problem, so the function repeats the checks of those indexes.
+-- Rehearses an adoption for outbox_adopt, to find what would fail later. The function rolls its changes back: at the end of
+-- a block of statements, it raises and catches the private SQLSTATE OB001. It returns the adoption's settings, because item
+-- 3 below can change them.
+--
+-- 1. The function checks that up to sample_rows existing rows are valid events. It takes these rows from the last pages of
+--    the table, because those pages usually hold the newest rows.
+-- 2. It checks that the events which the previous relay has not published are valid, and warns if their order is uncertain.
+-- 3. Unless the forwarding triggers are already active, it tests them by inserting a trial row. If marking the trial row
+--    fails, the function turns marking off in the settings.
+-- 4. If it has turned marking off, it checks the table's unique indexes again. Without marking, a forwarded row still looks
+--    unpublished. If the table has a unique index on its unpublished rows, the row stays in that index, and could conflict
+--    with a later insert.
+-- 5. It reports in a notice how many rows will be sent and skipped.
+--
+-- If the adoption has already finished, only item 1 runs. If an unfinished adoption has reached the step "drain" of
+-- outbox_adopt (the state "draining"), this function does nothing, because the unpublished events have already been checked
+-- and queued.
 CREATE FUNCTION outbox_try_adoption(INOUT adoption outbox_adoptions, sample_rows integer, max_pause interval, timeout interval)
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -2191,11 +2909,22 @@ $function$;
 COMMENT ON FUNCTION outbox_try_adoption(outbox_adoptions, integer, interval, interval) IS
   'Private: rehearses an adoption, reports what it will do, and changes nothing.';
 
--- Warns if the order of the rows that the adoption has to send is uncertain. Rows of one aggregate that have equal values
--- in the ordering columns can be ordered only by their system columns, which are not always reliable. A
--- committed update changes xmin, so different values of xmin do not prove the order of the inserts. An update that was
--- rolled back overwrites cmin, and sets xmax. The rows of one statement are ordered only by their address (ctid), but a
--- small row can go to an earlier page, and CLUSTER moves all rows. The function warns in these cases.
+-- Warns if the order of the waiting rows is uncertain. outbox_try_adoption calls this function. If rows of one aggregate
+-- have equal values in the columns by which the adoption orders them, only PostgreSQL's system columns can show which row
+-- was inserted first:
+--
+-- - xmin is the ID of the transaction that wrote the row.
+-- - cmin is the number of the statement within that transaction.
+-- - ctid is the row's address in the table.
+--
+-- The function warns in the three cases in which these columns are not reliable:
+--
+-- - The rows differ in xmin. A committed update changes xmin, so xmin alone does not prove the order of the inserts.
+-- - The order by cmin differs from the order by address, and one of the rows has its system column xmax set. An update that
+--   was rolled back sets xmax and overwrites cmin, so that row's cmin may be wrong.
+-- - The rows come from one statement, and either lie on different pages or belong to a clustered table. The rows of one
+--   statement have the same xmin and cmin, so only their addresses can order them. However, PostgreSQL can put a small row
+--   on an earlier page, and CLUSTER moves all rows.
 CREATE FUNCTION outbox_adoption_warn_order(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -2233,8 +2962,8 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_warn_order(outbox_adoptions) IS
   'Private: warns if neither the columns nor the storage of a table order the waiting rows of an aggregate.';
 
--- Commits, and therefore fails in a transaction block. PL/pgSQL cannot catch that error, but the error shows this
--- procedure's name, which tells the caller what to do.
+-- Commits, and therefore fails if outbox_adopt was called in a transaction block. PL/pgSQL cannot catch that error to
+-- replace it with a clearer one. The error shows this procedure's name, however, so the name tells the caller what to do.
 CREATE PROCEDURE outbox_adopt_must_be_called_outside_a_transaction_block()
 LANGUAGE plpgsql
 AS $procedure$
@@ -2247,6 +2976,10 @@ COMMENT ON PROCEDURE outbox_adopt_must_be_called_outside_a_transaction_block() I
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns a reason why inserts could miss the trigger with which outbox_adopt forwards the rows of the table "source" to an
+-- outbox. The reason is either a rule that redirects the inserts, or a child table that inherits from "source" and is not a
+-- partition. Returns NULL if there is neither. outbox_adoption_findings and outbox_adoption_fault show the reason to the
+-- operator.
 CREATE FUNCTION outbox_adoption_bypass(source regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -2263,6 +2996,10 @@ COMMENT ON FUNCTION outbox_adoption_bypass(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the names of the columns that the trigger on an adopted table reads when it forwards a row to the outbox. These
+-- are the columns that supply the event's fields and headers, and the columns in the condition that selects the rows to
+-- send (the argument "waiting" of outbox_adopt). The result is used to generate the trigger, to notice a renamed or dropped
+-- column, and to recognize a table that may have replaced the adopted table.
 CREATE FUNCTION outbox_adoption_columns(adoption outbox_adoptions) RETURNS text[]
 LANGUAGE sql IMMUTABLE
 SET search_path = pg_catalog, pg_temp
@@ -2278,9 +3015,25 @@ COMMENT ON FUNCTION outbox_adoption_columns(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Describes why the inserts of an adopted table (see outbox_adopt) may not be reaching the outbox. If the trigger was
--- missing or the table was replaced, and the adoption does not track which rows it has forwarded, the rows that were
--- inserted without the trigger cannot be identified. The message then asks the operator to send either all rows or none.
+-- Describes why the inserts of an adopted table may not be reaching the outbox. An adopted table is an application's own
+-- table whose inserts a trigger forwards to an outbox (see outbox_adopt). Returns the problem code and the message that the
+-- view outbox_status shows, or NULLs if there is no problem. outbox_plan_adoption, outbox_check_adoptions and
+-- outbox_cleanup_adopted also call this function.
+--
+-- The result is the first of these codes that applies:
+-- - adoption_table_replaced: another table has taken the name of the adopted table.
+-- - adoption_unfinished: outbox_adopt has not finished, or the table was dropped while some of its events were not yet
+--   forwarded.
+-- - adoption_trigger_missing: the trigger is missing or disabled, or was disabled for a while.
+-- - adoption_table_changed: a change of the table, such as a renamed column, conflicts with the adoption.
+-- - adoption_updates_held: updates have changed rows that were already forwarded. The new versions wait in
+--   outbox_adoption_held.
+-- - adoption_nothing_waiting: none of the latest 50 inserts has met the condition that selects the rows to send.
+--
+-- If the trigger was missing or the table was replaced, rows may have been inserted without being forwarded. These rows can
+-- be identified only if the adoption tracks the forwarded rows, either in a column of the table or in outbox_adoption_rows.
+-- Without such tracking, the message asks the operator to call outbox_adopt again, and to choose between sending all of the
+-- table's rows and sending none. During that call, outbox_plan_adoption requires the same choice.
 CREATE FUNCTION outbox_adoption_fault(adoption outbox_adoptions, OUT code text, OUT message text)
 LANGUAGE plpgsql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -2351,6 +3104,24 @@ COMMENT ON FUNCTION outbox_adoption_fault(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Examines an application's table that outbox_adopt has adopted, or is about to adopt. A trigger forwards the inserts of an
+-- adopted table to an outbox. The function returns one row for each problem that makes the adoption unsafe. It also returns
+-- a row for each question that the operator has to answer with a further argument of outbox_adopt.
+--
+-- outbox_adopt uses these findings to refuse an adoption, and outbox_check_adoptions reports them. If reads_rows is false,
+-- the function examines only the table's definition, and not its rows.
+--
+-- The result column "rule" names the kind of problem:
+-- - bypass: rows can be inserted without firing the trigger, and so would not be forwarded.
+-- - id: the table's IDs may not be unique.
+-- - waiting: a column, such as a status, may decide which of the existing rows still have to be sent. The operator has to
+--   give the condition that selects those rows.
+-- - order: it is unclear in which order the existing rows have to be sent. The operator has to name the columns to sort by.
+-- - schedule: a column may hold a later time at which the event is to be sent, but a forwarded event is sent at once.
+-- - waiting-index: the table has a unique index that is meant to cover only unsent rows. Forwarded rows would stay in that
+--   index, and later inserts would conflict with them.
+-- - updates: a unique index lets a writer update an existing row (an upsert) instead of inserting a new event. The operator
+--   has to say whether updates are to be sent too.
 CREATE FUNCTION outbox_adoption_findings(adoption outbox_adoptions, reads_rows boolean) RETURNS TABLE (rule text, problem text, hint text)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -2415,6 +3186,14 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_findings(outbox_adoptions, boolean) IS
   'Private: what makes an adoption unsafe, or needs an answer.';
 
+-- Guesses, for outbox_adoption_findings, which columns may decide the order in which a table's rows have to be sent. It
+-- considers only the "other" columns, which are those that do not supply a field of the event. A column is a candidate in
+-- these cases:
+-- - The database fills the column from a sequence or with a transaction ID. These columns are returned first.
+-- - The column is a number with a name such as "seq" or "version".
+-- - The column is a date or time that is NOT NULL or has a default. This case applies only if the adoption has nothing else
+--   to sort by: the operator has not passed order_by to outbox_adopt, and the table has neither a column with the creation
+--   time nor a numeric ID.
 CREATE FUNCTION outbox_adoption_order_columns(adoption outbox_adoptions) RETURNS SETOF text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -2430,10 +3209,15 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_order_columns(outbox_adoptions) IS
   'Private: the other columns that may decide the order of rows.';
 
--- Checks that the ID column of a table is unique before outbox_adopt, which makes an application's existing table a source
--- of events, uses it for event IDs. A numeric ID without a default
--- is suspect if it is unique only together with other columns, because the application probably counts per aggregate or
--- tenant.
+-- Returns a reason why the values in a table's ID column may not be unique, or NULL if nothing suggests that.
+-- outbox_adoption_findings calls it, because the adoption derives event IDs from that column, and consumers discard an
+-- event with a repeated ID as a duplicate.
+--
+-- A unique index on the ID column alone proves that the IDs are unique. Without such an index, the function looks for two
+-- signs:
+-- 1. Several rows have the same ID. This is checked only if reads_rows is true.
+-- 2. The ID is a number without a default, and is unique only together with other columns. The application then probably
+--    assigns the numbers itself, and counts separately for each aggregate or tenant.
 CREATE FUNCTION outbox_adoption_id_problem(adoption outbox_adoptions, reads_rows boolean) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -2468,6 +3252,20 @@ COMMENT ON FUNCTION outbox_adoption_id_problem(outbox_adoptions, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Moves the oldest events of an adopted table from outbox_adoption_queue to the outbox, and returns their number in
+-- "forwarded". While outbox_adopt is setting up the adoption, the table's events wait in that queue. outbox_adopt empties
+-- the queue by calling this function repeatedly, through outbox_adoption_step. It also calls this function when it tests
+-- the adoption with a trial row.
+--
+-- Each event comes from a row of the adopted table. After moving the events, the function records that their rows have been
+-- forwarded. The setting adoption.tracking selects the method:
+-- - "marker": the function marks the rows, which means that it sets the adopted table's own column for published rows.
+-- - "list": the function lists the IDs of the rows in outbox_adoption_rows.
+-- - "none": the function records nothing.
+--
+-- If marking fails with a lock timeout or a deadlock, the function raises that error, so that the caller can retry. If
+-- marking fails for any other reason, the function gives up on marking. It changes "tracking" to "list" or "none" (see
+-- outbox_adoption_unmarked), and returns the changed settings in "adoption".
 CREATE FUNCTION outbox_adoption_forward(INOUT adoption outbox_adoptions, OUT forwarded integer)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -2507,6 +3305,12 @@ COMMENT ON FUNCTION outbox_adoption_forward(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns whether an adopted table (see outbox_adopt) has a usable marker. The marker is the table's own column that shows
+-- whether a row has been published, and adoption.columns names it under the key published_at. The column is usable only if
+-- it is unset in a newly inserted row. A boolean column must therefore not default to true. A timestamp column must be
+-- nullable, and must not have a default other than NULL. The expression of a generated column does not count as a default.
+--
+-- outbox_map_adoption, outbox_check_adoptions and outbox_cleanup_adopted call this function before they rely on the marker.
 CREATE FUNCTION outbox_adoption_has_marker(adoption outbox_adoptions) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -2524,10 +3328,14 @@ COMMENT ON FUNCTION outbox_adoption_has_marker(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns whether the triggers that forward an adopted table's inserts still exist and have stayed enabled. outbox_adopt
--- enables these triggers with ENABLE ALWAYS. If someone disables such a trigger and then runs a plain ENABLE
--- TRIGGER, the trigger is in the ordinary enabled state instead. This function therefore also notices a trigger that was
--- disabled for a while.
+-- Returns whether the triggers that forward an adopted table's inserts to the outbox still exist and have stayed enabled,
+-- on the table and on all its partitions. outbox_adopt and outbox_adoption_fault use the result to notice that inserts may
+-- have been missed.
+--
+-- The function also notices a trigger that was disabled for a while and then enabled again. outbox_adopt leaves the
+-- triggers in the state ENABLE ALWAYS (tgenabled = 'A'), whereas a plain ENABLE TRIGGER sets the ordinary enabled state
+-- ('O'). The function therefore returns false for a trigger in the ordinary state. The exception is a trigger that was
+-- created before schema version V13 (trigger_version = 1), for which both states are accepted.
 CREATE FUNCTION outbox_adoption_has_triggers(adoption outbox_adoptions) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -2545,6 +3353,9 @@ COMMENT ON FUNCTION outbox_adoption_has_triggers(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns whether a column's name suggests that the column holds the time at which a row is due to be sent, as available_at
+-- does. "words" is the column's name in lower case, with underscores between its words. outbox_adoption_findings and
+-- outbox_adoption_state_columns call this function when they examine an application's table for outbox_adopt.
 CREATE FUNCTION outbox_adoption_is_schedule(words text) RETURNS boolean
 LANGUAGE sql IMMUTABLE
 SET search_path = pg_catalog, pg_temp
@@ -2557,7 +3368,8 @@ COMMENT ON FUNCTION outbox_adoption_is_schedule(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns whether SQL code contains a name as a whole word, ignoring case.
+-- Returns whether SQL code contains a name as a whole word, ignoring case. The checks of outbox_adopt use it to find out
+-- whether a constraint, an index or a trigger function refers to a column.
 CREATE FUNCTION outbox_adoption_mentions(code text, name text) RETURNS boolean
 LANGUAGE sql IMMUTABLE
 SET search_path = pg_catalog, pg_temp
@@ -2569,6 +3381,9 @@ COMMENT ON FUNCTION outbox_adoption_mentions(text, text) IS 'Private: part of ou
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the table that currently has the schema and name that outbox_adopt recorded for an adopted table, or NULL if no
+-- table has that name. adoption.source_table identifies the adopted table by its OID. Callers compare the result with that
+-- OID, to notice that the adopted table was renamed, or that another table has replaced it.
 CREATE FUNCTION outbox_adoption_named(adoption outbox_adoptions) RETURNS regclass
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -2582,6 +3397,12 @@ COMMENT ON FUNCTION outbox_adoption_named(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the row of outbox_adoptions for the table "source", or NULL if there is none. The row holds the settings that
+-- outbox_adopt has stored. outbox_adopt, outbox_end_adoption and outbox_check_adoptions look up adoptions with this
+-- function.
+--
+-- An application can replace an adopted table with a new table of the same name. The new table has another OID, so it has
+-- no row of its own. If "source" is such a table, the function returns the row of the table that it has replaced.
 CREATE FUNCTION outbox_adoption_of(source regclass) RETURNS outbox_adoptions
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -2595,6 +3416,18 @@ COMMENT ON FUNCTION outbox_adoption_of(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the columns of an adopted table, except those that supply a field of the event, such as the ID or the payload.
+-- outbox_adopt searches the result for columns that may decide whether, when or in which order the table's rows have to be
+-- sent. Examples are a status and a sequence number.
+--
+-- Each result row describes one column:
+-- - number: the column's number in the table (attnum).
+-- - words: the column's name in lower case, with camelCase converted to snake_case.
+-- - kind: the category of the column's type, which is boolean, enum, time, number, text or other.
+-- - is_optional: the column is nullable and has no default.
+-- - is_header: the adoption sends the column as a header of the event.
+-- - is_counter: the database fills the column from a sequence or with a transaction ID.
+-- - default_value: the column's default expression, as SQL text.
 CREATE FUNCTION outbox_adoption_other_columns(adoption outbox_adoptions)
 RETURNS TABLE (name text, number smallint, words text, kind text, is_optional boolean, is_header boolean, is_counter boolean, default_value text)
 LANGUAGE sql STABLE
@@ -2616,7 +3449,8 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Checks the adopted tables of an outbox, which are the application's own tables whose inserts a trigger forwards to that
--- outbox. Returns the code and the message of one fault, or NULLs if there is no fault.
+-- outbox. Returns the code and the message of the first problem that it finds, or NULLs if there is no problem.
+-- outbox_find_problem calls this function for the view outbox_status.
 CREATE FUNCTION outbox_adoption_problem(outbox regclass, OUT code text, OUT message text)
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
@@ -2629,14 +3463,31 @@ COMMENT ON FUNCTION outbox_adoption_problem(regclass) IS 'Private: part of outbo
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Guesses which columns of a table that outbox_adopt examines may decide whether a row still has to be sent. The marker is
--- the column in which the table records that a row is published. A column is a candidate if its name suggests a state, if a
--- check constraint relates it to the marker or lists its values, or if a partial index selects rows by it. Sampled rows can
--- also reveal a candidate: a timestamp that is set in only some of the unmarked rows, or a short value that differs between
--- marked and unmarked rows.
+-- Guesses which columns of an application's table may decide whether a row is "waiting", which means that the row still has
+-- to be sent. If there are such columns, outbox_adopt asks the operator for the condition that selects the waiting rows.
 --
--- Columns in which the previous relay records its attempts are ignored, except for an attempt count, because that relay may
--- give up on a row at some count.
+-- The "marker" is the column that is set when a row has been published. A row is "marked" if that column is set, and
+-- "unmarked" if it is not.
+--
+-- The function considers only the columns that do not supply a field of the event. It returns such a column in these cases:
+-- 1. The column's name suggests a state, as "status" or "cancelled" does.
+-- 2. The table's definition suggests a state. Either a check constraint mentions both the column and the marker, or a check
+--    constraint lists the column's allowed values, or the WHERE clause of a partial index mentions the column.
+-- 3. The argument reads_rows lets the function read a sample of the rows, and the sample shows one of two patterns. In the
+--    first pattern, the column is a timestamp that is set in some unmarked rows, but is NULL in other rows. In the second,
+--    all marked rows have the same short value in the column, and no unmarked row has that value.
+-- 4. The column is a boolean or an enum, and is not sent as a header.
+--
+-- Before the adoption, the application's previous relay has published the table's rows. That relay may keep track of its
+-- attempts in further columns, such as the last error or a lock. The function ignores those columns, because they do not
+-- say whether a row is waiting. A column that counts the attempts is an exception, because the previous relay may give up
+-- on a row after some number of attempts. The function returns that column if an unmarked row in the sample has three or
+-- more attempts.
+--
+-- The result has a row for each column found:
+-- - "description" is the column's name, followed by its sampled values if there are only a few.
+-- - "example" is a possible condition on the column, which the operator is shown as a hint.
+-- - is_likely is false if only case 4 applies.
 CREATE FUNCTION outbox_adoption_state_columns(adoption outbox_adoptions, reads_rows boolean) RETURNS TABLE (description text, example text, is_likely boolean)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -2705,14 +3556,27 @@ COMMENT ON FUNCTION outbox_adoption_state_columns(outbox_adoptions, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Runs one transaction of outbox_adopt, and returns the next step. outbox_adopt adopts an application's existing table,
--- which means that a trigger forwards the table's inserts to an outbox.
+-- Runs one step of outbox_adopt, and returns the next step. Each step is one transaction. outbox_adopt adopts an
+-- application's existing table, which means that a trigger forwards the table's inserts to an outbox. The "previous relay"
+-- is the program that published the table before the adoption.
 --
--- The step "start" commits synchronously, which also flushes all earlier commits. The next step may read the slot of the
--- relay that published the table before the adoption, and a slot shows only commits that have been flushed. The steps
--- "drain" and "finish" mark forwarded rows as published, and so can wait for row
--- locks. Their short lock_timeout makes them give up before PostgreSQL could abort an application's transaction to resolve
--- a deadlock.
+-- 1. "start" locks the table against writers, and creates the trigger. At first, the trigger writes new events to a queue,
+--    the table outbox_adoption_queue.
+-- 2. "queue" finds the events that the previous relay has not published, and adds them to the front of the queue.
+-- 3. "drain" moves events from the queue to the outbox. This step is repeated until the queue is nearly empty.
+-- 4. "finish" locks the table against writers again, moves the remaining events to the outbox, and changes the trigger to
+--    write directly to the outbox.
+--
+-- If a step does not get a lock, the function returns the same step, and outbox_adopt retries it. After the deadline, every
+-- step except "drain" raises an error instead. max_pause limits how long writers wait behind one attempt to lock the table.
+--
+-- The step "queue" may read the previous relay's replication slot, and a slot shows only the commits that have been flushed
+-- to disk. The step "start" therefore commits synchronously, which also flushes all earlier commits.
+--
+-- The adopted table may have a column that records whether a row is published. The steps "drain" and "finish" can "mark"
+-- each forwarded row by setting that column. Marking waits for row locks, and so can deadlock with a writer. PostgreSQL
+-- might choose the writer as the victim of the deadlock, and abort the writer's transaction. These two steps therefore use
+-- a short lock_timeout, so that they give up before PostgreSQL chooses a victim.
 CREATE FUNCTION outbox_adoption_step(INOUT adoption outbox_adoptions, INOUT step text, max_pause interval, deadline timestamptz)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -2779,9 +3643,13 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_step(outbox_adoptions, text, interval, timestamp with time zone) IS
   'Private: one transaction of outbox_adopt. It returns the same step if it did not get its lock.';
 
--- Creates write functions that are named after the adopted table, and grants the privileges that they and housekeeping
--- need. OutboxWriter and housekeeping can then use that table's name. If the table's ID column has a sequence, the events
--- that these functions write take their ID from that sequence for as long as it exists.
+-- Creates the functions <table>_write, <table>_append and <table>_emit in the schema of the adopted table. These functions
+-- are aliases, which call the corresponding write functions of the outbox. outbox_create_aliases also grants the privileges
+-- that the aliases and housekeeping need. OutboxWriter and housekeeping can then be given the adopted table's name instead
+-- of the outbox's name. outbox_adoption_step calls this function in its step "finish".
+--
+-- The adopted table's ID column may have a sequence. As long as that sequence exists, an event that is written through an
+-- alias takes its ID from the sequence.
 CREATE FUNCTION outbox_create_aliases(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -2843,8 +3711,10 @@ $function$;
 
 COMMENT ON FUNCTION outbox_create_aliases(outbox_adoptions) IS 'Private: part of outbox_adopt.';
 
--- Reports a finished adoption in a notice. It warns if the previous relay's slot was not taken over, and about other
--- tables in the publication that look like outboxes.
+-- Reports a finished adoption in a notice. outbox_adoption_step calls this function in its step "finish". The function also
+-- raises a warning in each of these cases:
+-- - The outbox has not taken over the previous relay's slot, so that slot retains WAL until it is dropped.
+-- - The previous relay's publication has other tables that look like outboxes and are not adopted.
 CREATE FUNCTION outbox_report_adoption(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -2869,6 +3739,8 @@ COMMENT ON FUNCTION outbox_report_adoption(outbox_adoptions) IS 'Private: part o
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the OIDs of a table and of its partitions at all levels. The checks of outbox_adopt use it to include the
+-- triggers, indexes and constraints of the partitions.
 CREATE FUNCTION outbox_adoption_tables(source regclass) RETURNS oid[]
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -2881,10 +3753,26 @@ COMMENT ON FUNCTION outbox_adoption_tables(regclass) IS 'Private: a table and it
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Tests the triggers that outbox_adopt is about to create on an application's table, by inserting a trial row and rolling
--- it back. The candidates for that row come from outbox_adoption_trial_rows. Each candidate row is first inserted without
--- the triggers. If
--- that already fails, the row says nothing about the triggers, and the next candidate is tried.
+-- Tests the triggers that outbox_adopt is about to create on an application's table. Those triggers forward the table's
+-- inserts to an outbox. The function locks the table against writers, inserts a trial row, and rolls back.
+-- outbox_try_adoption calls it. The candidates for the trial row come from outbox_adoption_trial_rows. If with_history is
+-- true, they include a row that is not waiting to be sent.
+--
+-- A candidate is inserted three times, each time with a different value of adoption.state:
+-- 1. Without the triggers (state NULL). If this already fails, the row proves nothing about the triggers, and the next
+--    candidate is tried.
+-- 2. With the triggers of an unfinished adoption (state "queueing"), which write the event to a queue.
+-- 3. With the triggers of a finished adoption (state "done"), which write the event to the outbox.
+--
+-- An adoption can also "mark" each forwarded row, which means that it sets the column in which the application's table
+-- records that a row is published. If step 2 or 3 fails, the function does one of the following:
+-- - If the outbox has rejected the row's event as invalid, the function tries the next candidate.
+-- - Otherwise, if the adoption marks rows, the marking may have caused the failure. The function turns marking off and
+--   repeats the step. Marking stays off in the adoption that the function returns.
+-- - Otherwise, the insert has failed without marking, and the function refuses the adoption with an error.
+--
+-- At the end, the function raises and catches the private SQLSTATE OB001. That rolls back the function's subtransaction,
+-- and so releases its locks.
 CREATE FUNCTION outbox_adoption_trial(INOUT adoption outbox_adoptions, with_history boolean, max_pause interval, deadline timestamptz)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -2930,11 +3818,23 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_trial(outbox_adoptions, boolean, interval, timestamp with time zone) IS
   'Private: inserts, forwards and marks one row, and rolls back. If marking fails, the adoption does not mark.';
 
--- Returns statements that insert a trial row. An existing row is known to satisfy the table's constraints, so the first
--- choice is to delete such a row and insert it again. However, even a delete that is rolled back overwrites the row's cmin,
--- which is used to order the unsent rows. To keep that order, the function picks the last unsent row, and runs empty DELETE
--- statements until its own command counter is above that row's cmin. The delete then leaves a higher cmin, so the row stays
--- last. The function also returns an INSERT of an invented row, in case no existing row works.
+-- Returns the candidates for the trial row of outbox_adoption_trial. Each candidate is an array of SQL statements that
+-- insert one row. A row of the table is "waiting" if it has not been sent yet. The candidates come in this order:
+--
+-- 1. The last of the waiting rows. The statements delete the row and insert it again. An existing row is the first choice,
+--    because it is known to satisfy the table's constraints.
+-- 2. An invented row. Its INSERT gives explicit values to serial and identity columns, so that the trial takes no value
+--    from a sequence.
+-- 3. A row that is not waiting, taken from the end of the table. It is also deleted and inserted again. This candidate is
+--    returned only if with_history is true.
+--
+-- The trial must not change the order in which the waiting rows will be sent. Rows that one transaction has written are
+-- ordered by the system column cmin, which is the number of the command that wrote the row. But a DELETE overwrites the
+-- row's cmin with its own command number, even if the DELETE is rolled back. Two precautions preserve the order:
+--
+-- - The function chooses the last waiting row. That row stays last as long as its cmin does not decrease.
+-- - The function runs DELETE statements that match no rows, until the current transaction's command number is above that
+--   row's cmin. The trial's DELETE runs afterwards, and so leaves a higher cmin in the row.
 CREATE FUNCTION outbox_adoption_trial_rows(adoption outbox_adoptions, with_history boolean) RETURNS SETOF text[]
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -2989,10 +3889,18 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_trial_rows(outbox_adoptions, boolean) IS
   'Private: ways to insert one row into a table, the most realistic first.';
 
--- Runs the statements for one trial row, rolls them back, and returns the error, or NULL if they worked. The statements can
--- be a DELETE followed by an INSERT of the same row. After each statement, this function clears the setting
--- outbox.deleted_*, in which the adoption's trigger notes a deleted row. With that setting left in place, the trigger
--- would take the trial's DELETE and INSERT for an update that moves a row to another partition.
+-- Runs the statements for one trial row of outbox_adoption_trial, and rolls them back. It first creates the triggers that
+-- belong to adoption.state, or no triggers if that state is NULL. Returns NULL if the statements worked, an empty string if
+-- a constraint of the outbox rejected the row's event, and the error message after any other failure.
+--
+-- The statements run with the search_path of the session that called outbox_adopt, because the table's own triggers may
+-- rely on that path.
+--
+-- After each statement, the function clears the setting outbox.deleted_*. The adoption's trigger uses that setting to
+-- recognize an update that moves a row to another partition. Such an update fires the trigger for DELETE and then for
+-- INSERT. The first call notes the row in the setting, and the second call finds the note and treats the insert as an
+-- update. A trial can also delete a row and insert it again, but the trial row has to be forwarded as a new insert.
+-- Clearing the setting keeps the trigger from mistaking the trial for a move.
 CREATE FUNCTION outbox_adoption_attempt(adoption outbox_adoptions, statements text[]) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -3045,6 +3953,18 @@ COMMENT ON FUNCTION outbox_adoption_attempt(outbox_adoptions, text[]) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the unique indexes and exclusion constraints of an adopted table and of its partitions.
+--
+-- The "marker" is the column in which the adopted table records that a row is published. To "mark" a row is to set that
+-- column. The checks of outbox_adopt use this function's result to judge whether the table's IDs are unique, whether a
+-- writer could upsert, and whether rows can safely be marked.
+--
+-- Each result row describes one index:
+-- - keys: the names of the index's key columns.
+-- - is_partial: true if the index does not prove that these columns are unique in the whole table. That is the case if the
+--   index has a predicate or an expression, is invalid, or covers only one partition.
+-- - uses_marker: true if the index's predicate or one of its expressions mentions the marker.
+-- - needs_unmarked: true if only unmarked rows satisfy the predicate, so that marking a row removes the row from the index.
 CREATE FUNCTION outbox_adoption_unique_keys(adoption outbox_adoptions)
 RETURNS TABLE (index regclass, keys text[], is_partial boolean, uses_marker boolean, needs_unmarked boolean)
 LANGUAGE sql STABLE
@@ -3066,6 +3986,17 @@ COMMENT ON FUNCTION outbox_adoption_unique_keys(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Changes the settings of an adoption so that it does not mark forwarded rows, and reports the reason in a notice. An
+-- adopted table can have its own column that shows which rows are published. To "mark" a row is to set that column.
+-- outbox_adopt uses this function when it finds that marking is unsafe or fails. The function only returns the changed
+-- settings, and does not store them.
+--
+-- The function changes the setting "tracking", which specifies how the adoption records the rows that it has forwarded. The
+-- new value depends on the setting "backlog", which specifies where the unsent events were when the table was adopted:
+-- - If the unsent events were in the table (backlog = 'table'), tracking becomes 'list'. The adoption then lists the
+--   forwarded rows in outbox_adoption_rows.
+-- - If they were in a slot ('slot'), or no existing row was to be sent ('none'), tracking becomes 'none'. The adoption then
+--   keeps no record of the forwarded rows.
 CREATE FUNCTION outbox_adoption_unmarked(INOUT adoption outbox_adoptions, reason text)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -3081,6 +4012,18 @@ COMMENT ON FUNCTION outbox_adoption_unmarked(outbox_adoptions, text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns a unique index of an adopted table that would make later inserts conflict with rows that have already been
+-- forwarded to the outbox, or NULL if there is no such index. outbox_adoption_findings and outbox_adoption_fault report the
+-- index to the operator.
+--
+-- A row is "waiting" if its columns say that it still has to be sent. A table can limit the number of waiting rows with an
+-- index such as UNIQUE (aggregate_id) WHERE state = 'pending'. That index relies on a relay that changes the state of each
+-- row it has sent. An adoption with tracking = 'list' never changes the rows, and only lists their IDs in
+-- outbox_adoption_rows. Forwarded rows then stay waiting, and so stay in the index. In the example, the application's next
+-- insert for the same aggregate would violate the index.
+--
+-- An index is ignored if its key includes the row's ID or creation time, because a new row is expected to differ from the
+-- forwarded rows in that column.
 CREATE FUNCTION outbox_adoption_waiting_index(adoption outbox_adoptions) RETURNS regclass
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -3102,9 +4045,23 @@ COMMENT ON FUNCTION outbox_adoption_waiting_index(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Reports the problems of each adopted table, which is an application's own table whose inserts a trigger forwards to an
--- outbox. Findings about the order of rows are left out. That order matters only for the backlog, which is the rows that
--- were waiting to be sent when outbox_adopt ran, and those rows have been sent.
+-- Reports the problems of each adopted table. An adopted table is an application's own table whose inserts a trigger
+-- forwards to an outbox. "outboxctl doctor" calls this function. The function skips a table if the view outbox_status
+-- already reports a problem with that table's adoption.
+--
+-- The result column "rule" names the kind of problem:
+-- - replaced: an adopted table was dropped, and another table has the same columns but is not adopted.
+-- - unchecked: the caller may not read all rows of the table, so the rows were not examined.
+-- - renamed: the table was renamed after outbox_adopt last ran. outbox_status notices that an adopted table was replaced
+--   when another table takes the name that outbox_adopt recorded. It would not notice a replacement under the new name.
+-- - old-trigger: the table's trigger was created before schema version V13.
+-- - marker: the adoption marks each inserted row as published, by setting a column of the table. That can fail, for example
+--   because a constraint uses the column.
+-- - unsent: some rows should have been forwarded, but were not.
+--
+-- The result also includes the findings of outbox_adoption_findings, which repeats the checks of outbox_adopt. Findings
+-- about the order of rows are left out. The "backlog" consists of the rows that were still unsent when outbox_adopt ran.
+-- The order matters only for sending that backlog, and the backlog has already been sent.
 CREATE FUNCTION outbox_check_adoptions() RETURNS TABLE(source_table regclass, rule text, problem text, hint text)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -3164,15 +4121,22 @@ COMMENT ON FUNCTION outbox_check_adoptions() IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Deletes up to "batch" forwarded rows of an adopted table that are older than the cutoff, and returns their number. An
--- adopted table is an application's own table whose inserts a trigger forwards to an outbox. The function refuses if some
--- inserts are not being forwarded, because the rows may then be unpublished.
+-- Deletes old rows from an adopted table, and returns their number. An adopted table is an application's own table whose
+-- inserts a trigger forwards to an outbox (see outbox_adopt). outbox_cleanup calls this function for such a table. The
+-- function deletes up to "batch" rows that have been forwarded and are older than "cutoff". It raises an error if a fault
+-- keeps inserts from being forwarded, because the table's rows may then be unpublished.
 --
--- outbox_adoption_rows lists the forwarded rows, and, with a NULL fingerprint, the inserts that were skipped because they
--- did not meet the adoption's condition for rows that are to be sent (the argument "waiting" of outbox_adopt). The function
--- also deletes the entries of skipped inserts. If only those entries remained,
--- outbox_adoption_fault would report that no recent insert has met the condition. The function also deletes the entries
--- whose rows are gone, because TRUNCATE and dropping a partition do not fire the trigger that normally deletes them.
+-- If the adoption has tracking = 'list', the function also cleans up the table outbox_adoption_rows. That table has an
+-- entry for each forwarded row. It also has an entry, with NULL in the column "fingerprint", for each skipped row. A row is
+-- skipped if it does not meet the adoption's condition for the rows to send (the argument "waiting" of outbox_adopt). When
+-- a row is deleted from the adopted table, a row trigger deletes the row's entry. This function deletes two further kinds
+-- of entries:
+--
+-- 1. The entries of skipped rows. When the function deletes forwarded rows, their entries disappear too, so only entries of
+--    skipped rows might remain. outbox_adoption_fault looks at the newest entries. If they all belong to skipped rows, it
+--    reports that the adoption's condition may be wrong. Deleting the entries of skipped rows prevents that false report.
+-- 2. The entries whose rows were removed by TRUNCATE or by dropping a partition. Those commands do not fire the row
+--    trigger.
 CREATE FUNCTION outbox_cleanup_adopted(source regclass, cutoff timestamptz, batch integer) RETURNS integer
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -3234,7 +4198,8 @@ COMMENT ON FUNCTION outbox_cleanup_adopted(regclass, timestamp with time zone, i
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the base type of a column, or NULL if the column does not exist.
+-- Returns the type of a column, or NULL if the column does not exist. For a column of a domain type, it returns the
+-- domain's base type. The functions behind outbox_adopt use it to examine an application's table.
 CREATE FUNCTION outbox_column_type(source_table regclass, column_name text) RETURNS regtype
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -3247,7 +4212,9 @@ COMMENT ON FUNCTION outbox_column_type(regclass, text) IS 'Private: part of outb
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Counts the rows of an adopted table (see outbox_adopt) that have yet to be sent, and also counts all rows of that table.
+-- Counts the rows of an adopted table that have yet to be forwarded to the outbox ("unsent"), and all rows of that table
+-- ("total"). outbox_adopt uses the counts to plan and report an adoption, and outbox_check_adoptions uses them to find rows
+-- that were missed.
 CREATE FUNCTION outbox_count_unsent(adoption outbox_adoptions, OUT unsent bigint, OUT total bigint)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -3264,9 +4231,9 @@ COMMENT ON FUNCTION outbox_count_unsent(outbox_adoptions) IS 'Private: part of o
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Describes for the operator how the rows of an adopted table (see outbox_adopt) become events. The text lists the mapped
--- columns, the columns that are not sent, and what inserts
--- must satisfy.
+-- Returns a text for the operator that describes how the rows of an adopted table become events. The text lists the column
+-- for each field of an event, the columns that are not sent, and the requirements that an inserted row must meet.
+-- outbox_adopt shows the text after a dry run, and when an adoption has finished.
 CREATE FUNCTION outbox_describe_adoption(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -3285,10 +4252,15 @@ COMMENT ON FUNCTION outbox_describe_adoption(outbox_adoptions) IS 'Private: part
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Moves events from outbox_adoption_queue, where they wait until outbox_adopt has finished, to the outbox. It writes at
--- most 20 batches per call. A batch has only 250 events, because each event can be as large as 900 kB, and the whole batch
--- must fit into one array.
--- An event that is being sent again is skipped if it is still in the outbox, because its ID would violate the primary key.
+-- Moves the oldest events of an adopted table from outbox_adoption_queue to the outbox. Events wait in that queue until
+-- outbox_adopt has finished. Returns the IDs that the rows of these events have in the adopted table.
+-- outbox_adoption_forward and outbox_end_adoption call this function.
+--
+-- One call writes at most 20 batches. A batch has only 250 events, because its payloads are passed to the write function as
+-- one array. Each payload can be as large as 900 kB, and PostgreSQL limits the size of an array.
+--
+-- The queue can hold a resent event, which is an event that has been written to the outbox before. If that event is still
+-- in the outbox table, the function does not write it again, because its ID would violate the table's primary key.
 CREATE FUNCTION outbox_drain_queue(adoption outbox_adoptions) RETURNS text[]
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -3327,6 +4299,21 @@ COMMENT ON FUNCTION outbox_drain_queue(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Ends the adoption of an application's table, so that the table's inserts stop being forwarded to an outbox. An operator
+-- calls this function, directly or with "outboxctl uninstall". The "previous relay" is the program that published the table
+-- before outbox_adopt ran.
+--
+-- 1. The function locks the table, and drops the triggers and functions that outbox_adopt has generated. The application
+--    may have renamed the adopted table and given its name to a new table. The triggers are then still on the old table.
+--    The function therefore finds the triggers by their trigger function, and not by their table.
+-- 2. It empties the adoption's queue. Until an adoption has finished, its trigger stores new events in
+--    outbox_adoption_queue instead of the outbox. outbox_adoption_hand_back removes the queued events that the previous
+--    relay can still send. The remaining events are written to the outbox.
+-- 3. If "mark" is given, the function marks the forwarded rows as published, so that the previous relay does not send them
+--    again. "mark" is the SET list for that UPDATE, such as "state = 'sent'". The argument is allowed only if the adoption
+--    has not marked the rows itself, and has instead listed their IDs in outbox_adoption_rows.
+-- 4. It deletes the adoption's entries in outbox_adoption_rows, and the adoption's settings. It warns if forwarded rows
+--    were listed but "mark" was not given. It also warns about rows that the trigger could never forward.
 CREATE FUNCTION outbox_end_adoption(source_table regclass, mark text DEFAULT NULL::text) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -3400,11 +4387,21 @@ $function$;
 COMMENT ON FUNCTION outbox_end_adoption(regclass, text) IS
   'Undoes outbox_adopt in any state, and removes its triggers and functions. Queued events return to the previous relay if their rows still exist, and otherwise go to the outbox. For a table that the adoption did not write to, mark is a SET list for its forwarded rows, such as `state = ''sent''`.';
 
--- Hands the events that an adoption has not yet forwarded back to the previous relay, which published the table before
--- outbox_adopt ran. If those events are still in the previous relay's slot, the function only deletes them from the queue.
--- Some rows of those events are already marked as published: the rows that the trigger has stored in
--- outbox_adoption_held, and the rows that a trigger from before schema version V13 has queued. The function removes that
--- mark, so that the previous relay sends them.
+-- Hands the events that an adoption has not yet forwarded back to the previous relay. outbox_end_adoption calls it. There
+-- are two kinds of such events. A "queued" event waits in outbox_adoption_queue. A "held" event is an inserted row that the
+-- trigger could not convert to an outbox event, and has copied to outbox_adoption_held instead.
+--
+-- The work depends on adoption.backlog, which says where the previous relay finds its unsent events:
+--
+-- - In a replication slot. If the adoption has not yet read that slot (state "queueing"), the slot still has all the queued
+--   events. The function then only deletes them from the queue.
+-- - In the application's table. The previous relay can send an event only if the event's row still exists in that table,
+--   and is not marked as published. The adoption's trigger may have marked a row without forwarding it: it marks the rows
+--   of held events, and a trigger from before schema version V13 also marks the rows of queued events. The function first
+--   removes these marks. For each row that still exists, it then deletes the event from outbox_adoption_queue or
+--   outbox_adoption_held.
+--
+-- If any of this work fails, the function only warns, and the events stay queued or held.
 CREATE FUNCTION outbox_adoption_hand_back(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -3448,6 +4445,12 @@ COMMENT ON FUNCTION outbox_adoption_hand_back(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns whether a table has the triggers with which outbox_adopt forwards its inserts to an outbox, and whether all of
+-- them are enabled on the table and on its direct partitions. outbox_try_adoption, outbox_adoption_fault and
+-- outbox_unadopted_tables call this function.
+--
+-- It checks only whether the triggers are enabled at present. Unlike outbox_adoption_has_triggers, it does not notice a
+-- trigger that was disabled for a while and then enabled again.
 CREATE FUNCTION outbox_is_forwarded(source_table regclass) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -3463,6 +4466,15 @@ COMMENT ON FUNCTION outbox_is_forwarded(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Records that rows of an adopted table have been forwarded to the outbox, by listing their IDs in outbox_adoption_rows.
+-- Some adoptions record this in the adopted table itself, by setting a column that marks the row as published. outbox_adopt
+-- uses this function for the adoptions that do not.
+--
+-- Each entry of the list also gets a fingerprint, which consists of hashes of the row's content. If the application later
+-- reuses the ID for another event, the fingerprint tells the two events apart.
+--
+-- "condition" is an SQL condition that selects the rows. It refers to the table by the alias "new", and can read the
+-- argument "ids" as the parameter $1.
 CREATE FUNCTION outbox_list_adopted(adoption outbox_adoptions, condition text, ids text[] DEFAULT NULL) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -3482,6 +4494,19 @@ COMMENT ON FUNCTION outbox_list_adopted(outbox_adoptions, text, text[]) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Builds the settings with which outbox_adopt forwards the inserts of the table "source" to an outbox. The function starts
+-- from the stored settings if the table is already adopted, and from new settings if it is not. It then applies the
+-- arguments, and returns the result without storing it. It raises an error if the table cannot be adopted or an argument is
+-- invalid.
+--
+-- The caller of outbox_adopt can give aggregate_type and event_type a fixed value, instead of reading them from a column.
+-- "constants" is a JSON object with those fixed values. The remaining arguments are those of outbox_adopt. If an argument
+-- is NULL, the stored setting stays in effect.
+--
+-- The setting order_by names the columns by which the table's existing rows are sorted before they are sent. Suppose that
+-- the stored order_by names a column that the table no longer has, and that the caller gives no new order_by. The function
+-- then clears the setting instead of failing. That lets outbox_adopt ask the operator again how to order the rows, as it
+-- does for a table that is adopted for the first time.
 CREATE FUNCTION outbox_map_adoption(
   source regclass, outbox regclass, constants jsonb, columns jsonb, header_columns text[], waiting text, order_by text)
 RETURNS outbox_adoptions
@@ -3560,9 +4585,13 @@ $function$;
 COMMENT ON FUNCTION outbox_map_adoption(regclass, regclass, jsonb, jsonb, text[], text, text) IS
   'Private: the stored or new adoption of a table, with the arguments that describe its columns.';
 
--- Maps each field of an event to a column of the table that outbox_adopt is adopting, and checks these columns. For a field
--- that is not in "given", it looks for a column with one of the usual names. A JSON null in "given" means that the field
--- has no column.
+-- Returns, for outbox_map_adoption, a JSON object that maps each field of an event to a column of the table. It raises an
+-- error if a required column is missing, or if a column has an unsuitable type.
+--
+-- "given" is a JSON object that maps some fields to their columns. Its entries come from the caller of outbox_adopt, or
+-- from the stored settings. A JSON null in "given" means that the field has no column. A field in "constants" has a fixed
+-- value, and needs no column. For any other field, the function looks for a column with one of the field's usual names,
+-- ignoring case and underscores.
 CREATE FUNCTION outbox_map_columns(source_table regclass, given jsonb, constants jsonb) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -3620,9 +4649,9 @@ $function$;
 
 COMMENT ON FUNCTION outbox_map_columns(regclass, jsonb, jsonb) IS 'Private: part of outbox_adopt.';
 
--- Checks the argument header_columns, and converts it to a JSON object that maps each header to its column. Each element of
--- the argument is
--- "column" or "column:header".
+-- Checks the argument header_columns of outbox_adopt, and converts it to a JSON object that maps each header name to its
+-- column. Each element of the argument is either "column:header", or just "column" if the header has the column's name.
+-- outbox_map_adoption calls this function.
 CREATE FUNCTION outbox_map_headers(source_table regclass, header_columns text[]) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -3651,6 +4680,9 @@ $function$;
 
 COMMENT ON FUNCTION outbox_map_headers(regclass, text[]) IS 'Private: part of outbox_adopt.';
 
+-- Checks the argument order_by of outbox_adopt, which is a comma-separated list of column names, each with an optional ASC
+-- or DESC. Returns it as an ORDER BY list in which the names are quoted where necessary. Raises an error if a column does
+-- not exist. outbox_map_adoption calls this function.
 CREATE FUNCTION outbox_adoption_order(source regclass, order_by text) RETURNS text
 LANGUAGE plpgsql STABLE STRICT
 SET search_path = pg_catalog, pg_temp
@@ -3676,6 +4708,18 @@ $function$;
 
 COMMENT ON FUNCTION outbox_adoption_order(regclass, text) IS 'Private: checks and normalizes the argument order_by.';
 
+-- Checks the argument "waiting" of outbox_adopt, which is the SQL condition that selects the rows to send. Returns the
+-- adoption with the normalized condition in adoption.waiting, and with the columns that the condition reads in
+-- adoption.waiting_columns. outbox_map_adoption calls this function.
+--
+-- The trigger that forwards the table's inserts to the outbox evaluates the condition, so the condition must be immutable
+-- and read only one row. PostgreSQL requires the same of the predicate of a partial index. The function therefore lets
+-- PostgreSQL check the condition:
+--
+-- 1. It creates an empty copy of the table, and a partial index on the copy with the condition as its predicate.
+-- 2. It reads the predicate back as the normalized condition. PostgreSQL prints the predicate in a form that does not
+--    depend on the settings of the caller's session.
+-- 3. It raises and catches the private SQLSTATE OB001, which rolls back the copy and its index.
 CREATE FUNCTION outbox_adoption_condition(INOUT adoption outbox_adoptions, waiting text)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -3708,10 +4752,21 @@ COMMENT ON FUNCTION outbox_adoption_condition(outbox_adoptions, text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the reason why the marker of a table cannot safely be set, or NULL. The marker is the column in which an adopted
--- table (see outbox_adopt) records that a row is published. A trigger sets it
--- on every insert. The partition key can be an obstacle, because an update that moves a row to another partition inserts
--- the row there. The trigger would then mark the row although it was not forwarded.
+-- Returns the reason why the marker of an adopted table (see outbox_adopt) cannot safely be set, or NULL if there is no
+-- such reason. The marker is the column in which the table records that a row is published. To "mark" a row is to set this
+-- column. An adopted table has a trigger that forwards each new row to the outbox. If the adoption uses the marker, a
+-- second trigger marks every inserted row.
+--
+-- outbox_plan_adoption calls this function to decide whether to use the marker. outbox_adoption_fault and
+-- outbox_check_adoptions call it to report an obstacle that has appeared after the table was adopted.
+--
+-- The function looks for two kinds of obstacle:
+-- - Setting the marker could fail or have side effects. That is the case if the column is generated or has a domain type,
+--   or if a constraint, unique index, policy, trigger or generated column uses the column.
+-- - A row could be marked although it was not forwarded. That is the case if the table is partitioned by the marker, or by
+--   a column that is not mapped to a field of the event. Suppose that an UPDATE changes such a column, so that the row
+--   belongs in another partition. PostgreSQL moves the row by inserting it into that partition, so the second trigger marks
+--   the row. The first trigger, however, treats the move as an update and not as a new row, and does not forward the row.
 CREATE FUNCTION outbox_marker_obstacle(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -3752,9 +4807,13 @@ COMMENT ON FUNCTION outbox_marker_obstacle(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Combines the headers that are stored in a row of an adopted table (see outbox_adopt) with the headers that the adoption
--- adds. The added headers take precedence. It drops the stored
--- headers that the relay sets itself.
+-- Returns the headers of the event for a row of an adopted table (see outbox_adopt). outbox_queue_rows calls it for the
+-- existing rows, and the trigger on the adopted table calls it for new rows. The function merges two sets of headers:
+--
+-- - "stored" is the JSON text in the row's own headers column, and may be NULL or empty. The stored headers id, eventId,
+--   eventType and createdAt are dropped, because the relay sets these itself.
+-- - "added" contains the headers that the adoption adds, for example from other columns of the row. An added header
+--   replaces a stored header with the same name.
 CREATE FUNCTION outbox_merge_headers(stored text, added jsonb) RETURNS jsonb
 LANGUAGE plpgsql IMMUTABLE
 SET search_path = pg_catalog, pg_temp
@@ -3768,9 +4827,19 @@ COMMENT ON FUNCTION outbox_merge_headers(text, jsonb) IS 'Private: part of outbo
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Tries to lock a table against writers, and returns whether it has the lock. Writers have to wait behind a pending lock
--- request, so the function gives up after max_pause. It first takes a SHARE UPDATE EXCLUSIVE lock, which blocks no writer,
--- and makes PostgreSQL cancel an autovacuum of the table.
+-- Makes one attempt to lock a table against writers, and returns whether it got the lock. outbox_adopt calls it in a loop
+-- while a table is being adopted. outbox_end_adoption and outbox_await_writers call it too.
+--
+-- 1. The function takes a SHARE UPDATE EXCLUSIVE lock. That lock blocks no writer, and makes PostgreSQL cancel an
+--    autovacuum of the table.
+-- 2. The function requests a second lock, whose lock mode is the argument "mode". Writers have to wait behind this pending
+--    request, so the function gives up after max_pause.
+-- 3. If either lock request fails, the function sleeps for twice max_pause, so that the writers that had to wait can catch
+--    up. It then returns false.
+--
+-- If a lock request fails after the deadline has passed, the function raises an error instead of taking step 3. The error
+-- names the processes that hold conflicting locks. Only outbox_end_adoption passes the mode ACCESS EXCLUSIVE, so the error
+-- for that mode says that the adoption cannot be ended.
 CREATE FUNCTION outbox_pause_writers(source_table regclass, max_pause interval, deadline timestamptz, mode text DEFAULT 'SHARE ROW EXCLUSIVE')
 RETURNS boolean
 LANGUAGE plpgsql
@@ -3806,17 +4875,45 @@ COMMENT ON FUNCTION outbox_pause_writers(regclass, interval, timestamp with time
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Checks the arguments of outbox_adopt, and changes nothing. outbox_adopt makes a trigger forward the inserts of an
--- existing table to an outbox. If adoption.state is NULL, forwarding has not begun. This function also sets the state to
--- NULL if the table's existing rows have to be examined again.
+-- Checks the arguments of outbox_adopt, and returns the adoption with its plan filled in. This function changes nothing in
+-- the database.
 --
--- The function refuses the adoption if there is an open question, which is a doubt about the table that the caller has to
--- resolve, usually with another argument. A later call that only changes the column mapping is not refused because of a
--- question that was already open before that call. adoption.backlog says where the existing unsent events are: in the
--- "table", in a "slot", or "none" if no existing row is to be sent. If the caller chose to send no existing rows, but no
--- row is unsent anyway, the backlog is recorded as "table". Every row whose marker (the table's column for published rows)
--- is not set is then known to be a row that the trigger has missed. With a slot, updates are not sent by default, because
--- Debezium's outbox transform, EventRouter, ignores them too.
+-- outbox_adopt makes a trigger forward the inserts of an existing table to an outbox. An operator can call outbox_adopt
+-- again for the same table, to resume or repair the adoption, or to change the mapping from the table's columns to the
+-- fields of an event. The variable "stored" holds the settings that an earlier call has saved.
+--
+-- These terms are used below:
+-- - The previous relay is the program that published the table before the adoption. A row is "waiting" if that relay would
+--   send it. The operator can give an SQL condition for the waiting rows, which is stored in adoption.waiting.
+-- - The marker is the column in which the table records that a row is published. A row is "unmarked" if its marker is not
+--   set.
+-- - The list is the table outbox_adoption_rows. It holds the IDs of rows that count as forwarded.
+-- - adoption.backlog says where the existing unsent events are: in the "table" or in a "slot". It is "none" if no existing
+--   row is to be sent.
+-- - adoption.tracking says how forwarded rows are recognized: by their "marker", or by the "list". It is "none" if they
+--   cannot be recognized.
+-- - A gap (has_gap) means that the trigger was missing or disabled for a while, or that the table was replaced.
+-- - An open question is a doubt about the table that the operator has to resolve, usually by giving outbox_adopt a further
+--   argument.
+--
+-- The function takes these steps:
+-- 1. It sets adoption.state. A state of NULL tells outbox_adopt to start from the beginning, and to examine the existing
+--    rows for unsent events. A new adoption has the state NULL. An earlier adoption is reset to NULL if its rows have to be
+--    examined again, for example after a gap.
+-- 2. It chooses the tracking.
+-- 3. It decides which waiting rows are to be treated as already sent, and stores an SQL condition for those rows in
+--    adoption.presumed_sent. outbox_adopt later adds them to the list without sending them. For example, if the tracking is
+--    "list" and no existing row is to be sent, the condition matches every row.
+-- 4. It collects all open questions, and refuses the adoption with one error if there are any. Most questions come from the
+--    function outbox_adoption_findings. A call that only changes the mapping must not fail because of a question that was
+--    already open before that call. Such a call therefore ignores the results of outbox_adoption_findings, with two
+--    exceptions: "bypass" (rows can be inserted without firing the trigger) and "waiting-index" (forwarded rows would stay
+--    in a unique index that is meant for unsent rows).
+-- 5. It changes the backlog of a new adoption from "none" to "table" if the table has no unsent row. The change sends
+--    nothing, but helps a later repair. Suppose that the repair finds an unmarked row. With the backlog "none", that could
+--    be an old row that the adoption skipped on purpose. With the backlog "table", no row was skipped, so the trigger must
+--    have missed the row. The function makes this change only if the tracking is "marker", and no other column seems to
+--    decide which rows are waiting.
 CREATE FUNCTION outbox_plan_adoption(INOUT adoption outbox_adoptions, slot text, publication text, send_unpublished boolean)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -3914,8 +5011,15 @@ $function$;
 COMMENT ON FUNCTION outbox_plan_adoption(outbox_adoptions, text, text, boolean) IS
   'Private: decides which rows are sent and how forwarded rows are tracked, or refuses with every open question.';
 
--- Decides where the unsent events are, and records that in the adoption's fields backlog, slot_name and publication_name.
--- It raises an error instead of guessing if a wrong guess could send already published events again, or skip an event.
+-- Decides where the events are that the previous relay has not published. The previous relay is the program that published
+-- the table before the adoption. outbox_plan_adoption calls this function, which returns its decision in the adoption's
+-- fields backlog, slot_name and publication_name. If the answer is unclear, and a wrong guess could skip an event or send a
+-- published event again, the function raises an error.
+--
+-- If the caller of outbox_adopt has named no slot, the backlog is "table", or "none" if send_unpublished is false. If the
+-- caller has named a slot, the backlog is "slot", and the function checks that this slot can be read. An adoption that
+-- takes over a slot does not send updates of rows. That matches the behavior of Debezium's outbox transform, EventRouter,
+-- which ignores updates.
 CREATE FUNCTION outbox_plan_backlog(INOUT adoption outbox_adoptions, send_unpublished boolean)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -3975,9 +5079,17 @@ COMMENT ON FUNCTION outbox_plan_backlog(outbox_adoptions, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Queues the unpublished events of a table that outbox_adopt is adopting, and returns their number. These are the events
--- that the previous relay, which published the table before the adoption, has left behind. If they come from a slot, it
--- also lets the outbox take that slot over.
+-- Queues the backlog of a table that outbox_adopt is adopting, and returns the number of queued events. Before the
+-- adoption, another program published the table's rows. That program is called the previous relay, and the "backlog"
+-- consists of the events that it has not published. The queue is the table outbox_adoption_queue, from which outbox_adopt
+-- later moves the events to the outbox.
+--
+-- 1. The function queues the rows in outbox_adoption_held. These are rows of the adopted table that the trigger of an
+--    earlier adoption could not forward to the outbox.
+-- 2. It queues the unpublished events, which it reads either from the adopted table or from the previous relay's slot.
+-- 3. If the events come from a slot, it also makes the outbox use that slot (see outbox_take_slot below).
+--
+-- outbox_adoption_step calls this function. outbox_try_adoption also calls it, in a trial run that is rolled back.
 CREATE FUNCTION outbox_queue_backlog(adoption outbox_adoptions) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -3998,8 +5110,9 @@ $function$;
 
 COMMENT ON FUNCTION outbox_queue_backlog(outbox_adoptions) IS 'Private: part of outbox_adopt.';
 
--- Returns the part of a query after FROM that selects the unpublished events in their order, from the slot or from the
--- table.
+-- Returns the SQL text with which outbox_queue_backlog selects the unpublished events in their order. The text is the part
+-- of a query after FROM, and gives each row the alias "new". It reads either the previous relay's slot or the adopted
+-- table. When it reads the table, it leaves out the rows whose events are already in outbox_adoption_queue.
 CREATE FUNCTION outbox_template_backlog(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4024,8 +5137,13 @@ $function$;
 
 COMMENT ON FUNCTION outbox_template_backlog(outbox_adoptions) IS 'Private: part of outbox_adopt.';
 
--- Moves the outbox to the previous relay's slot and publication, unless the outbox has a relay or a slot of its own. The
--- caller has just decoded the whole slot, so this function also records that the slot can be read with that publication.
+-- Makes the outbox use the previous relay's slot and publication, and adds the outbox and outbox_heartbeat to that
+-- publication. The function does nothing if the outbox is sharded, or has a relay or a slot of its own.
+--
+-- Up to PostgreSQL 17, decoding fails at a change that was written before the publication existed. outbox_slot_check
+-- therefore needs proof that a slot can be decoded with its publication. The caller, outbox_queue_backlog, has just decoded
+-- the whole slot to read the unpublished events. That is sufficient proof, and this function records it with
+-- outbox_prove_slot.
 CREATE FUNCTION outbox_take_slot(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -4059,11 +5177,21 @@ COMMENT ON FUNCTION outbox_take_slot(outbox_adoptions) IS 'Private: part of outb
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Moves the rows that wait in outbox_adoption_held to the adoption's queue, and returns the number of queued events. The
--- trigger of an adopted table (see outbox_adopt) stores a row in outbox_adoption_held if an insert does not fit the column
--- mapping, or if an update has changed an event. Such an update stays there until the argument send_updates of outbox_adopt
--- says whether updates are events. If an inserted row still exists, it is read from the adopted table instead of from the
--- stored copy, because only the table reflects later changes of its columns.
+-- Moves the rows that wait in outbox_adoption_held to outbox_adoption_queue, and returns the number of queued events.
+-- outbox_queue_backlog and outbox_adoption_step call this function while the procedure outbox_adopt runs. That procedure
+-- adopts an application's table, which means that a trigger forwards the table's inserts to an outbox. Until an adoption
+-- has finished, its events wait in outbox_adoption_queue.
+--
+-- If the trigger cannot forward a row, it stores a JSON copy of the row in outbox_adoption_held. There are two kinds of
+-- copy:
+-- - An inserted row does not fit the mapping from the table's columns to the fields of an event, for example because a
+--   column was renamed. The table's columns may change again before this function runs. Such a change affects the row in
+--   the adopted table, but not the JSON copy. This function therefore reads the row from the adopted table, and uses the
+--   copy only if the row has been deleted.
+-- - An updated row describes a different event than before, or does not fit the mapping. The operator decides whether
+--   updates are sent, with the argument send_updates of outbox_adopt. If send_updates is true, this function queues the
+--   updated row as a new event. If send_updates is false, the function only deletes the copy. If the operator has not
+--   decided yet, the copy stays in outbox_adoption_held.
 CREATE FUNCTION outbox_queue_held(adoption outbox_adoptions) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -4096,9 +5224,20 @@ COMMENT ON FUNCTION outbox_queue_held(outbox_adoptions) IS 'Private: part of out
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Adds the rows that the SQL fragment "source" selects to outbox_adoption_queue. While outbox_adopt runs, the trigger on
--- the adopted table adds new inserts to the same queue. The rows from "source" are ordered before all of those. A row that
--- the trigger has already queued is not queued a second time.
+-- Converts existing rows of an adopted table (see outbox_adopt) to events, and adds the events to outbox_adoption_queue.
+-- Returns the number of rows that it has read. outbox_queue_backlog, outbox_queue_held and outbox_try_adoption call it.
+--
+-- outbox_adoption_queue holds the table's events until outbox_adopt moves them to the outbox, sorted by queue_order. While
+-- outbox_adopt runs, the trigger on the adopted table adds the events of new inserts to the same queue. The existing rows
+-- have to be sent before those new events, so this function gives its events a negative queue_order. An event that is
+-- already in the queue is not queued a second time.
+--
+-- - "source" is the part of a query after FROM. It selects the rows in the order in which they are to be sent, and gives
+--   them the alias "new".
+-- - "hint" is advice for the operator. If a row cannot be converted to a valid event, for example because its payload is
+--   not JSON, the function refuses the adoption with an error that has this hint.
+-- - "is_update" is an SQL condition. It is true for a row that stems from an UPDATE of the adopted table instead of an
+--   INSERT. The event of such a row gets a new UUID as its ID, instead of one that is based on the row's ID.
 CREATE FUNCTION outbox_queue_rows(adoption outbox_adoptions, source text, hint text, is_update text DEFAULT 'false') RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -4138,8 +5277,9 @@ COMMENT ON FUNCTION outbox_queue_rows(outbox_adoptions, text, text, text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Raises the error with which outbox_adopt refuses to adopt a table. If the caller is outboxctl, the SQL arguments that the
--- hint suggests are rewritten as command-line options.
+-- Raises the error with which outbox_adopt and its helper functions refuse to adopt a table. The hint usually suggests
+-- arguments for outbox_adopt. If the session belongs to outboxctl, which identifies itself in the setting outbox.caller,
+-- these arguments are rewritten as command-line options.
 CREATE FUNCTION outbox_refuse_adoption(source_table regclass, reason text, hint text) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4159,6 +5299,9 @@ $function$;
 
 COMMENT ON FUNCTION outbox_refuse_adoption(regclass, text, text) IS 'Private: part of outbox_adopt.';
 
+-- Rewrites each argument of outbox_adopt in the text of a hint as an option of outboxctl, for outbox_refuse_adoption. For
+-- example, "send_updates => true" becomes "--adopt-arg send_updates=true". A value with special characters is quoted for a
+-- shell.
 CREATE FUNCTION outbox_adoption_flags(hint text) RETURNS text
 LANGUAGE plpgsql IMMUTABLE
 SET search_path = pg_catalog, pg_temp
@@ -4181,12 +5324,24 @@ COMMENT ON FUNCTION outbox_adoption_flags(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Stores the settings of an adoption (see outbox_adopt), and generates the trigger that forwards the adopted table's
--- inserts to the outbox. The trigger has no column list and no WHEN clause, because either would prevent ALTER COLUMN TYPE
--- on the table. The trigger's argument names the outbox, so that a polling relay can find out which outbox to read. If the
--- trigger outbox_forward_mark, which marks rows as published, has become unnecessary, it stays and does nothing. Dropping
--- it would need a lock that also waits for the table's readers. The owner of a partitioned table may execute the trigger
--- function, because creating a partition also creates the partition's triggers.
+-- Stores the settings of an adoption (see outbox_adopt), and creates the triggers on the adopted table.
+-- outbox_adoption_step calls this function. outbox_adoption_trial also calls it, for a rehearsal that is rolled back.
+--
+-- 1. The function grants outbox_owner the privilege USAGE on the schemas of some column types. The reason is
+--    adoption.waiting, the user's condition for the rows to send. That condition can name the type of a column, such as an
+--    enum, and the trigger function evaluates the condition as outbox_owner.
+-- 2. It stores the settings in outbox_adoptions, and generates the trigger function.
+-- 3. If the table is partitioned, it grants the table's owner EXECUTE on the trigger function. The owner needs that
+--    privilege to create a partition, because creating a partition also creates the partition's triggers.
+-- 4. It creates the trigger outbox_forward, which forwards the table's inserts to the outbox. The trigger's argument names
+--    the outbox. A polling relay that is configured with the adopted table's name looks up that argument to find the outbox
+--    to read. The trigger has no column list and no WHEN clause, because either would prevent ALTER COLUMN TYPE on the
+--    table.
+-- 5. An adoption can "mark" each forwarded row, which means that it sets the column in which the table records that a row
+--    is published. For such an adoption, the function also creates the trigger outbox_forward_mark.
+--
+-- If the table is later adopted again without marking, outbox_forward_mark stays and does nothing. The function does not
+-- drop that trigger, because DROP TRIGGER would have to wait for the table's readers as well as its writers.
 CREATE FUNCTION outbox_save_adoption(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -4238,9 +5393,19 @@ COMMENT ON FUNCTION outbox_save_adoption(outbox_adoptions) IS 'Private: part of 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns why a connector must not read a slot yet, or NULL. The connector skips the rows of tables other than its
--- outboxes, and then confirms their LSNs to the slot. If the slot was taken over from another relay, the skipped rows can
--- be undelivered events from that relay's table. outbox_adopt must first forward those events to an outbox.
+-- Returns the reason why our CDC connector must not read a slot yet, or NULL if it may. outbox_cdc_check calls this
+-- function when the connector checks the database.
+--
+-- Our connector skips the rows of tables other than its outboxes, and then confirms their LSNs to the slot. Suppose that
+-- the slot previously belonged to another relay, which published the rows of its own table. The slot can still hold
+-- undelivered events from that table. Our connector would skip those events, and they would be lost. The table must
+-- therefore be adopted first, with outbox_adopt. That procedure copies the undelivered events from the slot into a queue,
+-- and then moves them from the queue to an outbox.
+--
+-- The function reports two cases:
+-- - An adoption that uses the slot has started, but has not yet copied the slot's events into the queue.
+-- - The publication contains a table that looks like another relay's outbox, and the slot is new to us. The slot is new if
+--   our connector has never registered for it, and no adoption has taken it over with this publication.
 CREATE FUNCTION outbox_takeover_problem(slot text, publication text) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4262,10 +5427,18 @@ COMMENT ON FUNCTION outbox_takeover_problem(text, text) IS 'Private: part of out
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the ORDER BY list for the unsent rows of an adopted table (see outbox_adopt). After the table's own ordering
--- columns, xmin orders the transactions, and cmin orders the statements within a transaction. xmin is ignored if the
--- creation time has a fraction of a second. Rows that have the same creation time at that precision come from one
--- transaction, and their xmin can differ merely because of savepoints.
+-- Returns the complete ORDER BY list for the waiting rows of an adopted table (see outbox_adopt). The waiting rows are the
+-- existing rows that still have to be sent. outbox_template_backlog and outbox_adoption_trial use the list, which has these
+-- parts:
+-- 1. The table's own ordering columns, such as the creation time, from outbox_template_order.
+-- 2. The system column xmin, which orders the transactions that wrote the rows.
+-- 3. The system column cmin, which orders the statements within one transaction.
+-- 4. The row's address, ctid.
+--
+-- Part 2 is skipped for a row whose creation time includes a fraction of a second. Suppose that two rows have the same
+-- creation time, down to that fraction. Both rows then come from one transaction. If that transaction used savepoints, the
+-- rows can have different values of xmin, and those values do not show which row was written first. The two rows are
+-- therefore ordered by cmin.
 CREATE FUNCTION outbox_template_backlog_order(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4283,6 +5456,17 @@ COMMENT ON FUNCTION outbox_template_backlog_order(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the SQL expression that computes the fingerprint of a row of an adopted table (see outbox_adopt). The expression
+-- refers to the row by the alias "new". A fingerprint is an array of three hashes. The first covers the aggregate ID and
+-- the event type, the second covers the creation time, and the third covers the payload.
+--
+-- An application may delete a row and reuse its ID for a new event. The fingerprint tells the two events apart, and is used
+-- in two ways:
+-- - The table outbox_adoption_rows lists the rows that have been forwarded to the outbox. The adopted table's trigger and
+--   outbox_list_adopted store each row's fingerprint in that list. outbox_template_unsent compares a row with the stored
+--   fingerprint, so that a new event with a reused ID does not count as already forwarded.
+-- - outbox_template_mapping can include the fingerprint when it derives an event's UUID from the row's ID, so that the two
+--   events get different UUIDs.
 CREATE FUNCTION outbox_template_fingerprint(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4300,15 +5484,57 @@ COMMENT ON FUNCTION outbox_template_fingerprint(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the body of the trigger function that forwards the rows of an adopted table (see outbox_adopt) to the outbox. A
--- row is "waiting" if the previous relay would send it. A forwarded row is either "marked", by setting the table's own
--- column for published rows, or "listed" in outbox_adoption_rows. The trigger skips the rows that a logical replication
--- subscription applies, because the publishing database has already forwarded them. If an update changes the event of a
--- waiting row that an unfinished adoption has yet to mark, the changed event is sent too, because the previous relay would
--- have sent the row with its new values.
+-- Returns the body of the trigger function that forwards the rows of an adopted table (see outbox_adopt) to the outbox.
+-- outbox_save_adoption creates the function from this text.
 --
--- If the payload column is not binary, the generated select list has a division that fails once the column's type becomes
--- bytea. Without the division, that change would go unnoticed, because every type can be cast to text.
+-- Terms in this file:
+-- - The "previous relay" is the program that published the table before the adoption.
+-- - A row is "waiting" if the previous relay would send it.
+-- - An adoption is "unfinished" until outbox_adopt has moved the events of the table's existing rows to the outbox. In the
+--   meantime, events are collected in the table outbox_adoption_queue.
+-- - An adoption can record in two ways that it has forwarded a row. It "marks" the row by setting the column in which the
+--   adopted table records that a row is published. Or it "lists" the row by adding the row's ID to outbox_adoption_rows.
+-- - The "mapping" assigns the table's columns to the fields of an event.
+-- - send_updates is the argument of outbox_adopt that decides whether updates of rows are sent as events. It is NULL if the
+--   user has not decided.
+-- - The table outbox_adoption_held keeps the rows that cannot be sent until the user calls outbox_adopt again, either with
+--   a corrected mapping or with a value for send_updates.
+--
+-- The generated function takes these steps:
+-- 1. It skips a row that a logical replication subscription applies, because the publishing database has already forwarded
+--    that row.
+-- 2. When it runs as a BEFORE trigger, it only marks the new row. Marking fails if the column for the mark has changed, for
+--    example by being renamed. The function ignores that error, so that the insert succeeds. The remaining steps run in the
+--    AFTER trigger.
+-- 3. It converts the new and the old row to events. The block that does this catches errors, and is therefore a
+--    subtransaction. However, it uses up no subtransaction ID, because it writes nothing.
+-- 4. If the conversion fails, the cause may be an outdated query plan. A database session keeps the plans from its first
+--    call of the function, and these plans fail after ALTER COLUMN TYPE. The function therefore tries again with EXECUTE,
+--    which makes a new plan. If the second attempt fails too, the function sends nothing. It stores the row in
+--    outbox_adoption_held if the row was inserted, or if the row was updated and send_updates is true.
+-- 5. For an update or a delete, it describes the old row in the array "earlier", so that step 6 can compare the new row
+--    with the old one. The elements are the row's ID, its event as one string, whether it was waiting, and whether it was
+--    listed. An update that moves a row to another partition fires the trigger twice, first for DELETE and then for INSERT.
+--    The first call passes the array to the second in a transaction-local setting, so that the second call can treat the
+--    insert as an update.
+-- 6. It decides whether to send the row, by the rules below.
+-- 7. It writes the event to the outbox. While the adoption is unfinished, it writes the event to outbox_adoption_queue
+--    instead, and neither marks nor lists the row. outbox_adopt marks or lists the row later, when it moves the event from
+--    the queue to the outbox.
+--
+-- An inserted row is sent, unless the user has given a condition for waiting rows (adoption.waiting) and the row does not
+-- meet it. An updated row is sent only in these three cases:
+-- - send_updates is true, and the row is waiting after the update. The update is sent as a new event.
+-- - send_updates is NULL, and an unfinished adoption is about to mark the table's waiting rows. The update changes the
+--   event of such a row, and the row is still waiting afterwards. The previous relay would have sent the row with its new
+--   values, so the function sends those values as a new event.
+-- - The adoption lists the rows that it forwards, and this row has not been sent before. The row was not waiting before the
+--   update, but is waiting after it.
+--
+-- The type of the payload column may be changed to bytea after the function has been generated. The conversion in step 3
+-- would not notice that change, because every type can be cast to text. For a payload column that is not binary, the
+-- generated select list therefore has an extra expression, which divides by zero once the column's type is bytea. The
+-- conversion then fails, and step 4 applies.
 CREATE FUNCTION outbox_template_forwarder(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4456,9 +5682,20 @@ COMMENT ON FUNCTION outbox_template_forwarder(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns a select list that turns a row of an adopted table (see outbox_adopt) into an event. The row must have the alias
--- "new". The list parses no JSON, so it cannot fail. Where the row's own ID has to be kept, the list adds it to the event's
--- headers as __outbox.id. The relays send that value as the Kafka header "id".
+-- Returns a select list that turns a row of an adopted table (see outbox_adopt) into an event. outbox_queue_rows and
+-- outbox_template_forwarder use it. The row must have the alias "new". The list parses no JSON, so a row with invalid JSON
+-- cannot make it fail.
+--
+-- The argument is_update is an SQL condition. It is true for a row that stems from an UPDATE of the adopted table instead
+-- of an INSERT. The event's ID is always a UUID. The first of these rules that applies determines that UUID:
+-- - If is_update is true, the event gets a newly generated UUID.
+-- - If the row's own ID is a UUID, the event gets that ID.
+-- - Otherwise outbox_event_id derives a UUID from the row's ID. If adoption.is_salted is true, that UUID also depends on
+--   the row's contents, so that a new row which reuses an ID gets a different UUID.
+--
+-- If is_update is true, or if the ID column does not have the type uuid, the event's ID can differ from the row's. In both
+-- cases, the select list keeps the row's own ID in the event's headers as __outbox.id. The relays send that value as the
+-- Kafka header "id".
 CREATE FUNCTION outbox_template_mapping(adoption outbox_adoptions, is_update text DEFAULT 'false') RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4493,8 +5730,10 @@ $function$;
 COMMENT ON FUNCTION outbox_template_mapping(outbox_adoptions, text) IS
   'Private: the event of a row. Where the condition is_update holds, it gets a new UUID.';
 
--- Converts the ID of an adopted row to a UUID. A UUID stays as it is. Any other ID is hashed to a version 8 UUID, which is
--- the same each time the row is mapped.
+-- Converts the ID of a row of an adopted table to a UUID, for the select list of outbox_template_mapping. An ID that is a
+-- UUID stays as it is. Any other ID is hashed together with the argument "namespace", and the hash is formatted as a
+-- version 8 UUID. The same arguments thus always give the same UUID. The namespace is based on the adoption's ID, so equal
+-- IDs in two tables give different UUIDs.
 CREATE FUNCTION outbox_event_id(namespace uuid, id text) RETURNS uuid
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4508,8 +5747,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_event_id(uuid, text) IS 'Private: part of outbox_adopt.';
 
--- Converts the text format of java.util.Properties to a JSON object. Debezium's outbox stores a trace context in that
--- format.
+-- Converts the text format of java.util.Properties to a JSON object. Debezium's outbox table stores a trace context in that
+-- format. The select list of outbox_template_mapping calls this function to turn such a trace context into headers.
 CREATE FUNCTION outbox_properties(properties text) RETURNS jsonb
 LANGUAGE plpgsql IMMUTABLE
 SET search_path = pg_catalog, pg_temp
@@ -4525,9 +5764,12 @@ COMMENT ON FUNCTION outbox_properties(text) IS 'Private: part of outbox_adopt.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns two SQL fragments for the column in which an adopted table (see outbox_adopt) records that a row is published:
--- the condition for
--- unpublished rows, and the assignment that marks a row.
+-- Returns two SQL fragments for the marker of an adopted table (see outbox_adopt). The marker is the boolean or timestamp
+-- column in which the table records that a row is published. The functions that generate an adoption's queries and its
+-- trigger use these fragments:
+-- - "unpublished" is the condition for the rows whose marker is not set. If the table has no marker, the condition is
+--   "true".
+-- - "mark" is the assignment that sets the marker. If the table has no marker, it is NULL.
 CREATE FUNCTION outbox_template_marker(adoption outbox_adoptions, OUT unpublished text, OUT mark text)
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4542,9 +5784,17 @@ COMMENT ON FUNCTION outbox_template_marker(outbox_adoptions) IS 'Private: part o
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the columns by which the unsent rows of an adopted table (see outbox_adopt) are sorted. A numeric ID that the
--- application assigns, instead of a sequence, may be random. Such an ID is therefore used only if the table has no column
--- with the creation time.
+-- Returns a comma-separated list of the columns by which the waiting rows of an adopted table are sorted, or NULL if no
+-- column is suitable. The waiting rows are the existing rows that still have to be sent (see outbox_adopt).
+-- outbox_template_backlog_order builds its ORDER BY list from the result, and outbox_adopt shows the result in its
+-- messages.
+--
+-- The list has up to three parts:
+-- 1. The columns that the user has given in the argument order_by of outbox_adopt.
+-- 2. The column with the creation time. This part is omitted if the ID is a serial or identity column, because the ID alone
+--    then orders the rows.
+-- 3. The ID column, provided that the ID is a number. An ID that comes from a sequence is always included. An ID that the
+--    application assigns may be random, so it is included only if the table has no column with the creation time.
 CREATE FUNCTION outbox_template_order(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4565,12 +5815,27 @@ COMMENT ON FUNCTION outbox_template_order(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the SQL condition for the rows of an adopted table (see outbox_adopt) that still have to be forwarded. If the
--- trigger was missing for a while (has_gap), an ID in the list of forwarded rows may have been reused for a new event, so
--- the row is also compared with the fingerprint in that list. A fingerprint consists of three hashes: of the aggregate ID
--- and event type, of the creation time, and of the payload. A migration can change the text of the creation time or of the
--- payload, so a difference in one of these two is tolerated. If both differ, the row counts as a new event. With
--- send_updates, a different payload alone makes it a new event.
+-- Returns the SQL condition for the rows of an adopted table (see outbox_adopt) that still have to be forwarded to the
+-- outbox. outbox_template_backlog selects these rows, and outbox_count_unsent counts them.
+--
+-- Before the adoption, another program published the table's rows. adoption.backlog says where that program's unsent events
+-- were at the time of the adoption. If they were in a slot, or if no existing row was to be sent, the condition is "false".
+-- If they were in the adopted table, a row has to meet all of these requirements:
+-- - The row is waiting, which means that the other program would send it.
+-- - The row does not meet adoption.presumed_sent, the condition for rows that the adoption treats as already sent.
+-- - The row is not listed as forwarded in outbox_adoption_rows. This requirement applies only to an adoption that keeps
+--   such a list.
+--
+-- For the last requirement, it is normally enough to look up the row's ID in the list, because the adopted table's trigger
+-- deletes a row's entry when the row is deleted. But suppose that the trigger was missing for a while (has_gap). The
+-- application may then have deleted a listed row, and reused its ID for a new event. To detect that, the condition also
+-- compares the row with the fingerprint in the list's entry. A fingerprint consists of three hashes: one of the aggregate
+-- ID and the event type, one of the creation time, and one of the payload. A row with a listed ID counts as a new event in
+-- these cases:
+-- - Its aggregate ID or its event type differs.
+-- - Both its creation time and its payload differ. A difference in only one of the two is tolerated, because a migration of
+--   the application's table can change the text of the time or of the payload.
+-- - Its payload differs, and the adoption also sends updates of rows (send_updates).
 CREATE FUNCTION outbox_template_unsent(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4593,6 +5858,13 @@ COMMENT ON FUNCTION outbox_template_unsent(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the SQL condition for the waiting rows of an adopted table (see outbox_adopt). Before the adoption, another
+-- program published the table's rows. That program is called the previous relay, and a row is "waiting" if the previous
+-- relay would send it. The functions that generate an adoption's queries and its trigger use this condition.
+--
+-- If the user has given the argument "waiting" to outbox_adopt, that argument is the condition. Otherwise the condition
+-- uses the column in which the table records that a row is published: a row is waiting if that column is not set. If the
+-- table has no such column, every row is waiting.
 CREATE FUNCTION outbox_template_waiting(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4605,6 +5877,13 @@ COMMENT ON FUNCTION outbox_template_waiting(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the tables of a publication that look like the outbox of another relay, such as Debezium, and that outbox_adopt
+-- has not adopted. Our connector would skip the events of such a table, so outbox_takeover_problem and
+-- outbox_report_adoption report it.
+--
+-- A table looks like an outbox if it has the columns aggregateid and payload, ignoring case and underscores. The function
+-- leaves out our own outboxes, which it recognizes by their identity column "position", and our table
+-- outbox_adoption_queue.
 CREATE FUNCTION outbox_unadopted_tables(publication text) RETURNS SETOF regclass
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4624,9 +5903,23 @@ COMMENT ON FUNCTION outbox_unadopted_tables(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Moves the bookmarks of a slot's outboxes. A bookmark is the stored point at which a repeated scan can start. Each shard
--- has its own bookmark for fallback rows. The connectors of all shards share the other bookmarks, so only the connector
--- that gets the advisory lock moves those.
+-- Moves the bookmarks of a slot's outboxes forward. The connector OutboxCdcSource calls this function with each heartbeat,
+-- through outbox_cdc_register.
+--
+-- Several searches run repeatedly, such as the search for an outbox's first held event. A search that started at the
+-- beginning of its index would have to step over the dead entries of delivered events each time. A "bookmark" stores the
+-- point at which the next search can start instead (see the table outbox_bookmarks).
+--
+-- 1. For each outbox, the function moves the bookmark of the search for fallback rows. Each shard has its own bookmark for
+--    that search.
+-- 2. It moves the outbox's other bookmarks, which belong to the searches for missed rows, held events and spilled events.
+--    The connectors of all shards share these bookmarks. Each connector tries to take an advisory lock for the outbox, and
+--    skips this step if another connector holds that lock.
+-- 3. It moves the slot's bookmark "spilled places", at which outbox_first_spilled starts to search for the slot's first
+--    spilled event.
+--
+-- The bookmarks for held and spilled events are moved only if the table outbox_held is large, because a small table is
+-- cheap to search from the beginning.
 CREATE FUNCTION outbox_advance_bookmarks(slot text) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -4655,10 +5948,20 @@ $function$;
 COMMENT ON FUNCTION outbox_advance_bookmarks(text) IS
   'Private: moves the bookmarks of a slot. OutboxCdcSource does that with each heartbeat.';
 
--- Moves a bookmark for outbox_held to the commit time of the outbox's oldest event that is in one of the given states. The
--- bookmark is set 1 ms earlier, because to_timestamp rounds it. If there is no valid bookmark, the function only stores one
--- at the beginning, and leaves the scan to the next call. Adding an event invalidates the bookmark, so a scan would be
--- wasted while events are still being added.
+-- Moves one of an outbox's bookmarks for the table outbox_held. "of_subject" is the bookmark's name, which is "held" or
+-- "spilled". The function searches for the outbox's oldest event that is in one of the given states, and stores that
+-- event's commit time as the bookmark. If there is no such event, it stores infinity. outbox_advance_bookmarks calls it.
+--
+-- The time is stored as a number of seconds, and to_timestamp rounds that number when it is converted back. The function
+-- subtracts a margin of 1 ms, so that the rounded bookmark cannot be later than the event.
+--
+-- An event that is added to outbox_held can be older than the bookmark, so readers ignore the bookmark once any event has
+-- been added (see outbox_held_basis). While events keep being added, a search would therefore be wasted. The function
+-- avoids such searches as follows:
+--
+-- 1. If the bookmark is missing, or an event has been added since it was stored, the function does not search. It only
+--    stores the bookmark -infinity, which stands for the beginning.
+-- 2. If no event is added before the next call, that call can use the bookmark, and searches from there.
 CREATE FUNCTION outbox_advance_held_bookmark(outbox regclass, of_subject text, states text[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
@@ -4685,12 +5988,29 @@ COMMENT ON FUNCTION outbox_advance_held_bookmark(regclass, text, text[]) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Moves a shard's bookmark, which is the LSN at which the search for the shard's flags starts. A flag is a row of
--- outbox_fallback that marks an outbox row as a fallback row. A flag below the bookmark would be missed, so the bookmark
--- moves only up to a settled LSN, below which no further flag can appear. A writer locks outbox_fallback before it reads
--- the LSN for its flag, and keeps the lock until its commit is visible. This function reads the end of the WAL, and then
--- checks for that lock. If nobody has the lock, every flag below that LSN is visible to the next statement, so the LSN is
--- settled.
+-- Moves the starting point of a shard's search for fallback rows past the rows that have been delivered.
+-- outbox_advance_bookmarks and outbox_polling_register call this function.
+--
+-- Each fallback row has a "flag", which is a row of outbox_fallback that holds an LSN. The flag is deleted after the
+-- fallback row has been delivered. The search for a shard's flags starts at a stored LSN, the shard's "bookmark".
+--
+-- The search would miss a flag below the bookmark, so the bookmark must not pass a flag that a writer has yet to commit. An
+-- LSN is called "settled" if no writer can still commit a flag below it. The function recognizes a settled LSN by the locks
+-- on outbox_fallback. A writer takes a RowExclusiveLock on that table before it reads the LSN for its flag, and keeps the
+-- lock until its commit is visible.
+--
+-- The function takes these steps:
+-- 1. It reads the LSN of the end of the WAL, and then checks whether another transaction holds a RowExclusiveLock on
+--    outbox_fallback. If none does, every flag below that LSN is visible to the next statement, so the LSN is settled.
+--    Otherwise, the function uses the settled LSN that an earlier call has stored.
+-- 2. It finds the shard's first remaining flag.
+-- 3. It checks whether the bookmark is already at the settled LSN of the earlier call, and whether any shard has a flag at
+--    or after the bookmark. If the bookmark is at that LSN and there is no such flag, no flag has been added since the
+--    earlier call. The function then returns without writing.
+-- 4. It stores the settled LSN from step 1, and moves the bookmark to the first flag or to that LSN, whichever is lower.
+--
+-- The function does nothing if outbox_fallback is small enough to be read cheaply from the beginning. It also does nothing
+-- unless the isolation level is READ COMMITTED, because step 2 needs a snapshot that is taken after step 1.
 CREATE FUNCTION outbox_advance_flag_bookmark(outbox regclass, shards integer, shard integer) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
@@ -4735,14 +6055,26 @@ COMMENT ON FUNCTION outbox_advance_flag_bookmark(regclass, integer, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Moves the bookmark of a polled outbox, which is the position at which the search for unpublished rows starts. The
--- bookmark moves only up to a settled position, below which no further row can appear. A row can commit after another row
--- with a higher position. Its writer locks the outbox before it gets that position, and keeps the lock until its
--- commit is visible. One call therefore notes the last position and the transactions that have the lock. As soon as a later
--- call finds that none of these transactions has the lock, the noted position is settled. The function does nothing while a
--- prepared transaction exists, because preparing a transaction changes the holder of its locks. When the bookmark has
--- expired for the relay that maintains it (see outbox_bookmark), the scan starts from the beginning. It then also finds an
--- earlier row that someone has marked as unpublished again.
+-- Moves the bookmark of a polled outbox past its published rows. The bookmark is the value of the column "position" at
+-- which the search for unpublished rows starts. The polling relay calls this function through outbox_polling_register.
+--
+-- Rows can commit out of the order of their positions. Suppose that row 11 has been published while row 10 is still
+-- uncommitted. If the bookmark moved past row 11, the search would miss row 10. The bookmark therefore moves only past
+-- "settled" positions. A position is settled when no further row can appear at or below it.
+--
+-- A writer locks the outbox before it gets a position, and keeps the lock until its commit is visible. The function uses
+-- these locks to find a settled position:
+-- 1. It reads the last position that was handed out, and then lists the transactions that have a writer's lock.
+-- 2. It returns if the database has a transaction that is prepared for two-phase commit. When a transaction is prepared,
+--    its locks change their holder. A listed writer could thus seem to have ended, although it has not committed.
+-- 3. If the list is empty, the last position is settled. Otherwise, the function stores the last position together with the
+--    list. The stored position is settled as soon as a later call finds that all listed transactions have ended.
+-- 4. If a position is settled, the function scans for the first unpublished row. It moves the bookmark to that row, or to
+--    just after the settled position, whichever is lower.
+--
+-- The scan of step 4 normally starts at the bookmark, so it misses an earlier row that someone has marked as unpublished
+-- again. To find such a row, the relay treats the bookmark as expired every 10 minutes (see outbox_bookmark). The scan then
+-- starts at the beginning of the outbox.
 CREATE FUNCTION outbox_advance_waiting_bookmark(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
@@ -4797,10 +6129,21 @@ COMMENT ON FUNCTION outbox_advance_waiting_bookmark(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Reads a bookmark, which is the stored point at which a repeated scan can start. Returns NULL if the bookmark has expired
--- or its basis has changed. The basis is a value that changes whenever rows may have been added before the bookmark. A
--- bookmark expires after 10 minutes for the relay that maintains it (to_maintain), but after 15 minutes for other readers.
--- The relay therefore renews it before those readers would have to scan from the beginning.
+-- Reads a bookmark. Some functions repeatedly scan a table for its first live row. A bookmark is a stored point, such as an
+-- LSN, at which such a scan can start. The scan then need not step over the dead index entries before that point (see the
+-- table outbox_bookmarks). of_subject names the kind of scan, and of_scope names the outbox, shard or slot.
+--
+-- If rows are later added before the bookmark, a scan that starts at the bookmark misses them. Each bookmark is therefore
+-- stored with a "basis", which is a value that changes whenever such rows may have been added. The caller computes the
+-- current value, and passes it as current_basis.
+--
+-- The result is NULL if the scan has to start at the beginning. That is the case if the bookmark does not exist, has
+-- expired, was stored with a different basis, or was stored before the server's last start. The result is also NULL on a
+-- standby, because outbox_bookmarks is an unlogged table, which a standby cannot read.
+--
+-- to_maintain is true if the caller is the relay that maintains the bookmark. For that relay, a bookmark expires after 10
+-- minutes. The relay then scans from the beginning, and renews the bookmark. For other callers, a bookmark expires after 15
+-- minutes. The extra 5 minutes let the relay renew the bookmark before those callers have to scan from the beginning too.
 CREATE FUNCTION outbox_bookmark(of_subject text, of_scope text, current_basis text, to_maintain boolean) RETURNS numeric
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
@@ -4823,9 +6166,16 @@ COMMENT ON FUNCTION outbox_bookmark(text, text, text, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the LSN at which a search for a shard's flags can start. A flag is a row of outbox_fallback that marks an outbox
--- row as a fallback row. Call this function in the statement that reads the flags, so that the LSN and the flags are read
--- with the same snapshot.
+-- Returns the LSN at which a search for a shard's fallback rows can start. Each fallback row has an entry in the table
+-- outbox_fallback. That entry is called a flag, and holds an LSN. The search reads the flags in the order of their LSNs.
+-- outbox_next_flags, outbox_count_fallback and outbox_prune_polled_flags call this function.
+--
+-- outbox_advance_flag_bookmark stores an LSN below which the shard had no flags when that LSN was stored. This LSN is
+-- called the shard's bookmark, and it is normally the result. The bookmark cannot be used if, for example, it has expired,
+-- or flags may since have been added below it. The result is then 0/0, so the search starts at the beginning.
+--
+-- Call this function in the statement that reads the flags, so that the bookmark and the flags are read with the same
+-- snapshot.
 CREATE FUNCTION outbox_first_flag(outbox regclass, shards integer, shard integer) RETURNS pg_lsn
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4841,6 +6191,17 @@ COMMENT ON FUNCTION outbox_first_flag(regclass, integer, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the commit time at which a search of the table outbox_held can start. The search is for the events that belong to
+-- the given outbox and have the given state. None of those events was committed before the returned time. By starting at
+-- that time, the search skips the dead index entries of delivered events. outbox_count_held, outbox_oldest_held and
+-- outbox_held_problem call this function.
+--
+-- The time comes from a "bookmark", which is a starting point that outbox_advance_held_bookmark has stored. Each outbox has
+-- one bookmark for the state "spilled", and one for all other states.
+--
+-- The result is -infinity if the search has to start at the beginning. That is the case if there is no bookmark, or if the
+-- function outbox_bookmark rejects the bookmark. For example, it rejects a bookmark if events have been added since the
+-- bookmark was stored, because those events may have earlier commit times.
 CREATE FUNCTION outbox_first_held(outbox regclass, state text) RETURNS timestamptz
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4856,6 +6217,15 @@ COMMENT ON FUNCTION outbox_first_held(regclass, text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Finds a slot's first spilled event in the table outbox_held, and returns the value of its column "place". The result is
+-- NULL if the slot has no spilled events. The column numbers the events in the order in which the slot delivered them, and
+-- is negative for spilled events. outbox_advance_bookmarks, outbox_cdc_spill_state and outbox_cdc_spill_reader call this
+-- function.
+--
+-- Delivered events are deleted from the table, but leave dead entries at the start of its index. To let the search skip
+-- those entries, outbox_advance_bookmarks stores a place at which the search can start. That stored place is called a
+-- "bookmark", and the function outbox_bookmark reads it. The search starts at the beginning if there is no bookmark, or if
+-- the bookmark is out of date, for example because more events have been spilled since it was stored.
 CREATE FUNCTION outbox_first_spilled(slot text) RETURNS bigint
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
@@ -4870,6 +6240,17 @@ COMMENT ON FUNCTION outbox_first_spilled(text) IS 'Private: the place of the fir
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the value of the column "position" at which a search for the unpublished rows of a polled outbox can start.
+-- outbox_advance_waiting_bookmark, outbox_polled_until, and the status queries of outboxctl and the monitor call it.
+--
+-- The result is normally the outbox's bookmark. The bookmark is a stored position below which all rows have been published,
+-- and outbox_advance_waiting_bookmark maintains it. In the following cases, the result is a position before all rows, so
+-- that the search starts at the beginning:
+-- - The outbox is not polled.
+-- - The owner of this function does not have the privileges of the outbox's owner.
+-- - outbox_bookmark returns no bookmark, for example because the bookmark has expired or its basis (see below) has changed.
+-- - The bookmark is higher than the position that the next row will get. Someone has then set the sequence for "position"
+--   back, so new rows would appear before the bookmark.
 CREATE FUNCTION outbox_first_waiting(outbox regclass) RETURNS bigint
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -4892,10 +6273,13 @@ $function$;
 COMMENT ON FUNCTION outbox_first_waiting(regclass) IS
   'Private: a position below which a polled outbox has no unpublished row.';
 
--- Returns a value that changes whenever rows may appear before the bookmark of a polled outbox, which is the position at
--- which the search for unpublished rows starts. The value includes the file node of the position sequence, because
--- restarting the sequence replaces its file. It also includes outbox_flag_basis for all shards, which detects restored
--- events: restoring events adds rows with low positions, and also changes that function's result for some shard.
+-- Returns the basis of a polled outbox's bookmark, for outbox_first_waiting and outbox_advance_waiting_bookmark. The basis
+-- is a value that changes whenever unpublished rows may appear before the bookmark. It is stored with the bookmark, and the
+-- bookmark is ignored if the current basis differs from the stored one. The basis has three parts:
+-- - The file node of the outbox, which changes when the table is truncated or rewritten.
+-- - The file node of the sequence for "position", which changes when the sequence is restarted.
+-- - The result of outbox_flag_basis, which changes when events are restored from safety copies. That matters because
+--   restored events get low positions. The two arguments -1 make outbox_flag_basis cover all shards.
 CREATE FUNCTION outbox_waiting_basis(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4908,12 +6292,24 @@ COMMENT ON FUNCTION outbox_waiting_basis(regclass) IS 'Private: the basis of the
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns a value that changes whenever flags may have been added before a shard's bookmark. A flag is a row of
--- outbox_fallback that marks a fallback row, and the bookmark is the LSN at which the search for flags starts. Only the
--- recovery of events after a slot problem adds flags with old LSNs. In the same transaction, the recovery calls
--- outbox_void_flag_bookmarks, which changes this
--- value. Such a call is ignored only if it was for a different shard with the same shard count, because that shard's flags
--- cannot belong to this shard.
+-- Returns a shard's "basis", which is a value that changes whenever the shard may have received an old fallback row.
+-- outbox_first_flag, outbox_advance_flag_bookmark and outbox_waiting_basis call this function. It returns NULL on a
+-- standby, which cannot read the unlogged table outbox_bookmarks.
+--
+-- Each fallback row is marked by a "flag", which is a row of outbox_fallback that holds an LSN. The search for a shard's
+-- flags starts at a stored LSN, the shard's "bookmark". The search would miss a flag that is later added below the
+-- bookmark. The bookmark is therefore stored together with the basis, and is ignored once the basis has changed.
+--
+-- The basis changes as follows:
+-- 1. A transaction writes a flag with an old LSN. That happens only when an event is restored from a safety copy, or when
+--    outbox_cdc_register renumbers the flags that come from another server.
+-- 2. The same transaction calls outbox_void_flag_bookmarks, which stores a new random value for the affected shard.
+-- 3. This function concatenates the random values of the outbox's shards, so its result changes.
+--
+-- The function leaves out the values of the other shards in the same "division", that is, with the same number of shards.
+-- Suppose that the given shard is shard 0 of 2. Shard 1 of 2 has no aggregates in common with it, so a flag that was added
+-- for shard 1 cannot concern the given shard. The value of shard 1 is therefore left out. If the outbox once had 3 shards,
+-- those shards can have aggregates in common with the given shard, so their values are included.
 CREATE FUNCTION outbox_flag_basis(outbox regclass, shards integer, shard integer) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
@@ -4934,11 +6330,26 @@ COMMENT ON FUNCTION outbox_flag_basis(regclass, integer, integer) IS 'Private: t
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns a value that invalidates the bookmarks (the stored starting points of scans) in outbox_held when it changes. It
--- changes whenever an event is held or, with is_spilled, whenever an event is spilled, because each such event takes a new
--- number for the column "place", which orders the events. The value is computed from the last numbers that were taken. A
--- change of an event's state does not affect the value, because the event keeps its commit time and remains either held or
--- spilled.
+-- Returns a text that changes whenever events may have been added to the table outbox_held. This text is called the
+-- "basis". The functions that read or move the table's bookmarks call this function, to find out whether a bookmark is out
+-- of date.
+--
+-- Some queries repeatedly scan an index of outbox_held for the first held or spilled event, for example in the order of
+-- commit time. Delivered events leave dead entries at the start of the index. A "bookmark" stores a point after those dead
+-- entries, at which the next scan can start. However, the scan would then miss an event that is later added before that
+-- point. Each bookmark is therefore stored with the basis of that moment. A reader ignores the bookmark if the stored basis
+-- differs from the current one.
+--
+-- Held events and spilled events have separate bookmarks, and is_spilled selects the basis for the spilled events. The
+-- basis has two parts:
+--
+-- - The table's file node, which changes when the table is truncated or rewritten.
+-- - The sum of last_place over all slots. The column outbox_held.place numbers a slot's events in order, and last_place is
+--   the last number that the slot has used. Each added event takes a new number, and so changes the sum.
+--
+-- The basis does not change when a stored event gets another state, for example when a parked event is queued for a retry.
+-- Such a change cannot put the event before a bookmark, because the event keeps its commit time, and never changes from
+-- held to spilled or back.
 CREATE FUNCTION outbox_held_basis(is_spilled boolean) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4952,6 +6363,11 @@ COMMENT ON FUNCTION outbox_held_basis(boolean) IS 'Private: the basis of the boo
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns whether a table is large enough to need bookmarks. A bookmark is a stored point at which a repeated scan of the
+-- table can start, so that the scan does not have to step over deleted rows (see the table outbox_bookmarks).
+--
+-- A table of up to 128 kB is cheap to read from the beginning. That size includes the deleted rows that VACUUM has not
+-- removed. The functions that maintain bookmarks call this function, and skip their work for such a small table.
 CREATE FUNCTION outbox_needs_bookmarks(scanned regclass) RETURNS boolean
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -4966,9 +6382,25 @@ COMMENT ON FUNCTION outbox_needs_bookmarks(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Stores a bookmark, which is the point at which a repeated scan can start. If "renews" is true, the bookmark's lifetime
--- starts again. If it is false, an unchanged bookmark is not written, because a long-lived snapshot would keep VACUUM from
--- removing the old versions of the row.
+-- Stores a bookmark, which is the point at which a repeated scan of a table can start. Starting there saves the scan from
+-- stepping over the dead index entries that delivered events have left. The functions that maintain bookmarks call this
+-- function. new_start is the point to store, of_subject names the kind of scan, and of_scope names the outbox, shard or
+-- slot.
+--
+-- A row can later be added in the part of the table that the bookmark skips, and a scan from the bookmark would miss that
+-- row. Each bookmark is therefore stored with a "basis" (current_basis). The basis is a value that changes whenever a row
+-- may have been added in the skipped part. Readers ignore the bookmark once the basis has changed.
+--
+-- The caller must read the basis first, and then run the scan that finds new_start. Suppose that a row is added in the
+-- skipped part while that scan runs. The basis changes, but the bookmark is stored with the earlier basis. Readers
+-- therefore ignore the bookmark, and do not miss the row.
+--
+-- A bookmark also expires after some minutes (see outbox_bookmark). The argument "renews" decides what happens to an
+-- existing bookmark that has the same basis and has not expired:
+-- - If "renews" is true, the bookmark's lifetime starts again.
+-- - If "renews" is false, the bookmark keeps its time of expiry, and the function updates the bookmark only if new_start
+--   differs from the stored point. The function avoids needless updates because each one leaves an old version of the row,
+--   which VACUUM cannot remove while a long-lived snapshot exists.
 CREATE FUNCTION outbox_set_bookmark(of_subject text, of_scope text, current_basis text, new_start numeric, renews boolean) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -4992,6 +6424,16 @@ COMMENT ON FUNCTION outbox_set_bookmark(text, text, text, numeric, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Makes the next search for a shard's fallback rows start at the beginning. If the argument "shards" is 0, the call applies
+-- to all shards of the outbox.
+--
+-- Each fallback row is marked by a "flag", which is a row of outbox_fallback that holds an LSN. The search for flags
+-- normally starts at a stored LSN, the shard's "bookmark", and would miss a flag with a lower LSN. outbox_restore_shard and
+-- outbox_cdc_register can write flags below the bookmark, so they call this function afterwards.
+--
+-- The function does not change the bookmark itself. It only stores a new random value for the shard, from which
+-- outbox_flag_basis derives a string, the "basis". Each bookmark is saved together with the basis of that time. The next
+-- search finds that the current basis differs from the saved one, and therefore ignores the bookmark.
 CREATE FUNCTION outbox_void_flag_bookmarks(outbox regclass, shards integer, shard integer) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
@@ -5005,10 +6447,17 @@ COMMENT ON FUNCTION outbox_void_flag_bookmarks(regclass, integer, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Waits for the open writers of tables that join a publication, by locking those tables, on the server versions that
--- need it. Before 14.18, 15.13, 16.9 and 17.5, a slot never decodes a table that joins its publication while a transaction
--- that has written to the table is still open. The locks last until the commit that adds the tables. If one table cannot be
--- locked, the function releases the locks on the other tables, and tries again.
+-- Waits until the open transactions that have written to the tables in "added" have ended. To do so, it locks those tables
+-- against writers. admin/2_publication.sql and outbox_queue_backlog call it in the transaction in which they have added the
+-- tables to a publication. The locks last until the caller commits.
+--
+-- The wait avoids a fault of PostgreSQL before 14.18, 15.13, 16.9 and 17.5. Suppose that a transaction has written to a
+-- table, and is still open when the table joins a slot's publication. On those older versions, the slot then never decodes
+-- that table. On newer versions, the function does nothing.
+--
+-- If one table cannot be locked, the function releases its locks on the other tables, so that their writers can continue.
+-- It releases the locks by raising and catching an error. It then starts again with the first table. It fails when the time
+-- in the setting outbox.recovery_timeout has passed.
 CREATE FUNCTION outbox_await_writers(added regclass[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -5048,11 +6497,32 @@ COMMENT ON FUNCTION outbox_await_writers(regclass[]) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Writes a heartbeat, and records what the calling connector supports, which the connector declares in two settings.
--- outbox.healthy_age is set only by a connector that deletes safety copies. outbox.parks is true if the connector releases
--- held events, and false if it sends only spilled events. The column outbox_spills.is_served records whether the connector
--- sends spilled events, which is a precondition for spilling. Only a call from a relay may set that column to false. An
--- operator's manual call has neither setting, and must not end spilling while the connector is down.
+-- Writes a heartbeat for a slot, and records what the calling connector supports. OutboxCdcSource calls this function at
+-- each heartbeat interval. Debezium's own connector class, PostgresConnector, can call it from heartbeat.action.query, and
+-- an operator can call it manually. The argument "acknowledged" is the acknowledged time, which is the time up to which
+-- Kafka has acknowledged every record.
+--
+-- A connector tells the function what it supports through two settings of its transaction. An operator's call has neither
+-- setting.
+-- - outbox.healthy_age is the greatest age that the acknowledged time can reach while the connector is healthy. Only a
+--   connector that deletes the safety copies of delivered events sets it.
+-- - outbox.parks is set only by a connector that sends spilled events. The value is true if the connector also sends
+--   ("releases") held events once they can be delivered, and false if it does not.
+--
+-- After it has checked that the slot exists, the function takes these steps:
+-- 1. It records in outbox_spills.is_served whether the connector sends spilled events, and in outbox_held_slots.is_served
+--    whether the connector sends held events. A slot can be spilled only while outbox_spills.is_served is true. An
+--    operator's call never sets that column to false, because spilling must remain possible while the connector is down.
+-- 2. It discards any stored times that lie in the future because the server's clock was set back. After the clock was set
+--    back, "acknowledged" can still be a time from the old clock. The function therefore ignores that argument until the
+--    slot has confirmed a heartbeat with a time from the new clock.
+-- 3. It handles the safety copies, in one of two ways. If outbox.healthy_age is set, the function stores the acknowledged
+--    time, and writers store safety copies whenever that time is too old. If a connector calls without outbox.healthy_age,
+--    that connector would never delete the copies. The function therefore makes writers stop storing copies, and processes
+--    a batch of the existing copies itself. A copy is restored if the slot has lost its event, and deleted if its event has
+--    been delivered.
+-- 4. It deletes the heartbeats that are older than the newest heartbeat that the slot has confirmed. It then inserts the
+--    new heartbeat.
 CREATE FUNCTION outbox_beat(slot text DEFAULT 'outbox', acknowledged timestamptz DEFAULT NULL) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -5105,9 +6575,13 @@ COMMENT ON FUNCTION outbox_beat(text, timestamp with time zone) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Checks a slot and a publication for the connector, and returns one row for each result. For a problem that prevents
--- streaming, "kind" is the connector setting at fault, such as slot.name. The kinds "outbox" and "heartbeat" name the
--- tables that are in the publication. The kinds "warning" and "gap" are messages for the connector's log.
+-- Checks a slot and a publication for the connector OutboxCdcSource, and returns one row for each result. The column "kind"
+-- says what the column "detail" contains:
+-- - slot.name or publication.name: a problem that prevents streaming. The kind is the connector setting that is at fault.
+-- - heartbeat: the name of the table outbox_heartbeat, if that table is in the publication.
+-- - outbox: the name of an outbox that is in the publication.
+-- - warning: a message for the connector's log about a problem of an outbox.
+-- - gap: a message for the connector's log about a possible gap.
 CREATE FUNCTION outbox_cdc_check(slot text, publication text, OUT kind text, OUT detail text) RETURNS SETOF record
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -5150,6 +6624,13 @@ COMMENT ON FUNCTION outbox_cdc_check(text, text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Records in outbox_slots.relay_lsn that the relay is about to confirm an LSN to its slot. OutboxCdcSource and outboxctl
+-- spill must call this function before each confirmation.
+--
+-- As long as only these two callers advance the slot, the slot's confirmed position is never ahead of relay_lsn. If the
+-- slot is ahead, another program is assumed to have recreated or advanced it, so the slot has skipped events. Updating
+-- relay_lsn would hide such a skip. This function therefore first calls outbox_note_slot_skip, which checks for a skip and
+-- records the loss of events.
 CREATE FUNCTION outbox_cdc_confirm(slot text, lsn pg_lsn) RETURNS void
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -5165,6 +6646,18 @@ COMMENT ON FUNCTION outbox_cdc_confirm(text, pg_lsn) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Calls outbox_cdc_confirm, which records that the connector is about to confirm an LSN to its slot. This function also
+-- stores in outbox_reads how far the connector has read each outbox. If OutboxCdcSource uses probes, it calls this function
+-- instead of calling outbox_cdc_confirm directly.
+--
+-- "outboxes" and "read_lsns" are parallel arrays. They give, for each outbox, the LSN of the newest row or probe that has
+-- arrived through the slot.
+--
+-- The function can also clear outbox_reads.lost_lsn. When the connector reports that a probe has not arrived through the
+-- slot, that column is set to the current end of the WAL. While the column is set, writers store fallback rows. This
+-- function clears it in two cases:
+-- - A row or probe from that LSN or later has arrived, which shows that the slot delivers the outbox's rows again.
+-- - lost_lsn lies beyond the end of the WAL, so it must come from another server or timeline.
 CREATE FUNCTION outbox_cdc_confirm_reads(slot text, lsn pg_lsn, outboxes oid[], read_lsns pg_lsn[]) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -5187,6 +6680,24 @@ COMMENT ON FUNCTION outbox_cdc_confirm_reads(text, pg_lsn, oid[], pg_lsn[]) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Cleans up fallback rows that the CDC relay does not have to read again. The connector OutboxCdcSource calls this function
+-- when Kafka has acknowledged the rows' events, or when those events have been stored in outbox_held to be sent later.
+--
+-- Each fallback row has a "flag", which is a row of outbox_fallback that marks the outbox row as a fallback row. The
+-- arguments "lsns", "positions" and "ids" are parallel arrays that identify the flags. The function works in four steps:
+--
+-- 1. It refuses the table "outbox" unless that table is a registered outbox that belongs to the function's owner. The
+--    function runs with its owner's privileges, and so do the triggers that it fires. Without this check, a caller could
+--    pass another table, and have that table's triggers run with those privileges.
+-- 2. It deletes the flags.
+-- 3. It deletes the outbox rows of those flags, except for rows that were written in the mode RETAINED.
+-- 4. It sets published_at of the RETAINED rows. It skips a row whose event is in outbox_held, because that event has not
+--    reached Kafka yet. outbox_cdc_held_outcomes sets published_at when the held event is delivered.
+--
+-- The function never changes an outbox row that had no flag when the function was called.
+--
+-- Each flag and each outbox row is looked up by its key instead of with a join. With a join, outdated statistics could make
+-- the planner read the whole backlog of fallback rows.
 CREATE FUNCTION outbox_cdc_delivered(outbox regclass, lsns pg_lsn[], positions bigint[], ids uuid[])
 RETURNS void
 LANGUAGE plpgsql
@@ -5230,10 +6741,14 @@ COMMENT ON FUNCTION outbox_cdc_delivered(regclass, pg_lsn[], bigint[], uuid[]) I
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the oldest fallback rows that the connector of a slot has to publish. They are found by their flags. A flag is a
--- row of outbox_fallback that marks an outbox row as a fallback row. The connector calls this function each time before it
--- passes new changes on, and there is almost never a flag. The function therefore returns early if outbox_fallback has no
--- rows and is small on disk.
+-- Returns the oldest fallback rows that the connector of a slot has to publish, at most max_rows of them. The rows are
+-- found by their flags. A flag is a row of outbox_fallback that marks an outbox row as a fallback row. Each result names
+-- the outbox table, the flag's LSN, and the position and ID of the outbox row.
+--
+-- Fallback rows have to be published before newer events, so OutboxCdcSource calls this function before it sends new
+-- changes from the slot. These calls almost never find a flag. The function therefore first checks whether outbox_fallback
+-- is empty, and returns at once if it is. That check is cheap only if the table is small on disk, including its deleted
+-- rows, so the function skips the check for a larger table.
 CREATE FUNCTION outbox_cdc_fallback(slot text, publication text, max_rows integer)
 RETURNS TABLE (schema_name name, table_name name, flag_lsn pg_lsn, row_position bigint, row_id uuid)
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
@@ -5268,8 +6783,12 @@ $function$;
 COMMENT ON FUNCTION outbox_cdc_fallback(text, text, integer) IS
   'Private: the oldest fallback rows that the connector of a slot has to publish.';
 
--- Returns the oldest flags of a shard's fallback rows. It disables sorting, because statistics from before an outage
--- show an empty table, and the planner would then sort the whole backlog.
+-- Returns the oldest flags of one shard of an outbox, for outbox_cdc_fallback. "shards" is the number of shards, and
+-- "shard" selects one of them.
+--
+-- The function disables sorting, so that the planner reads the flags in the order of the index. The table is normally
+-- empty, but an outage of the slot can fill it with flags while its statistics still show an empty table. With those
+-- statistics, the planner would choose to sort all flags.
 CREATE FUNCTION outbox_next_flags(outbox regclass, shards integer, shard integer, max_rows integer) RETURNS SETOF outbox_fallback
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_sort = off
@@ -5286,8 +6805,20 @@ COMMENT ON FUNCTION outbox_next_flags(regclass, integer, integer, integer) IS 'P
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Decides which logical decoding messages are meant for a slot. The connector needs this check because every slot receives
--- every message, and any role can write a message.
+-- Returns a deadline for logical decoding messages. A message counts as an event for the given slot only if it was
+-- committed no later than that deadline. The check is needed because every slot receives every message, and any role can
+-- write a message. The connector, outboxctl spill and the recovery of a slot call this function.
+--
+-- "prefix" is the message's prefix, which names a table in the form outbox.<schema>.<table>. Suppose that this table is
+-- registered with the given slot, or is in the given publication. The result is then based on the column messages_until of
+-- outbox_registry:
+-- - While the relay is configured to read messages, the result is infinity, so every message counts.
+-- - If the relay is reconfigured to read no messages, the write functions stop writing them. But open transactions
+--   can still commit messages that they wrote earlier. The result is then the deadline for those commits.
+-- - If the relay has never read messages, or the table is not registered, the result is 1970-01-01, so no message counts.
+--
+-- If the table is neither registered with the slot nor in the publication, the result is -infinity. If the prefix names no
+-- table, the result is NULL.
 CREATE FUNCTION outbox_cdc_messages_until(slot text, publication text, prefix text) RETURNS timestamptz
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -5307,10 +6838,19 @@ COMMENT ON FUNCTION outbox_cdc_messages_until(text, text, text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns whether a connector's offset is from before the slot was retired, as recorded in outbox_retirements. A retired
--- slot has been given up, and its undelivered events have been saved in database tables. The function compares the commit
--- time as well as
--- the LSN, because after a move to another server the LSN could belong to the WAL of either server.
+-- Returns whether a connector's stored offset dates from before the retirement of the connector's slot. To retire a slot is
+-- to drop it on purpose, after its undelivered events have been saved in database tables. The table outbox_retirements
+-- records each retirement.
+--
+-- OutboxCdcSource calls this function when the current slot does not contain the transaction of the stored offset. The
+-- connector has to find out whether the database has lost that transaction, for example in a restore. A result of true
+-- means that the transaction committed before the retirement. A database that has the row in outbox_retirements also has
+-- every earlier commit, so the transaction was not lost. It merely belongs to the retired slot, and the connector ignores
+-- the offset.
+--
+-- "commit_lsn" and "committed_at" describe that transaction's commit. The database may have moved to another server, for
+-- example through a restore, and "commit_lsn" could then belong to the WAL of either server. The function therefore
+-- compares the time as well as the LSN.
 CREATE FUNCTION outbox_cdc_precedes_retirement(slot text, commit_lsn pg_lsn, committed_at timestamptz) RETURNS boolean
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -5323,10 +6863,24 @@ COMMENT ON FUNCTION outbox_cdc_precedes_retirement(text, pg_lsn, timestamptz) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Writes a probe into an outbox. It refuses if the table has triggers or rules for INSERT or DELETE, because they would run
--- for the probe and could pass it on as an event. The probe's column "position" is 0 instead of the next value of the
--- outbox's sequence. The connector sends a probe when that sequence has advanced, so a probe that advanced it would cause
--- another probe.
+-- Writes a probe into an outbox, by inserting a row and deleting it at once. OutboxCdcSource calls this function, and then
+-- checks that the insert arrives through the slot. The connector drops the probe instead of publishing it.
+--
+-- The result "probe" is the ID of the row. If the table accepts no probe, "refusal" gives the reason instead. Both are NULL
+-- if no probe was written but a later attempt may succeed, for example because the table was locked.
+--
+-- 1. The function writes nothing if the slot is not registered for this outbox, or if outbox_slot_check reports a fault of
+--    the slot. The one exception is the fault probe_lost, which means that an earlier probe did not arrive. Despite that
+--    fault, the function writes a new probe, because the arrival of the new probe would show that the fault has ended.
+-- 2. The function returns a refusal if the table or one of its partitions has a rule, or has a trigger for INSERT or
+--    DELETE. Such triggers and rules would run for the probe, and could pass it on as an event. The trigger outbox_notify
+--    is allowed, because it only wakes a polling relay. In pg_trigger.tgtype, the bit with the value 4 stands for INSERT,
+--    and the bit with the value 8 for DELETE.
+-- 3. The function inserts the probe with an aggregate ID that belongs to the slot's shard.
+--
+-- The probe has 0 in the column "position", whereas an ordinary insert takes that value from the outbox's sequence. The
+-- connector watches this sequence, and writes a probe when the sequence has advanced although no rows have arrived. If a
+-- probe advanced the sequence too, each probe would make the connector write another one.
 CREATE FUNCTION outbox_cdc_probe(slot text, outbox regclass, OUT probe uuid, OUT refusal text)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -5376,8 +6930,19 @@ COMMENT ON FUNCTION outbox_cdc_probe(text, regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records that a probe did not arrive through the slot. If this fault has already been reported and still lasts, the text
--- of the possible gap is not replaced, because the first report names the earlier start of the gap.
+-- Records that a probe did not arrive through the slot, which means that the slot may have skipped events of this outbox
+-- too. OutboxCdcSource calls it. "since" describes in words the point from which rows may be missing, and becomes part of
+-- the warning in step 1.
+--
+-- 1. The function reports a possible gap, by storing a warning in outbox_registry. Several probes can be lost in a row,
+--    without any row or probe arriving in between. The function then keeps the first report, because that report has the
+--    earlier start of the gap.
+-- 2. It sets outbox_copying.read_from to the end of the WAL. The slot is trusted to deliver only the events after
+--    read_from. The safety copies of all earlier events will therefore be restored as fallback rows.
+-- 3. It deletes the outbox's row in outbox_marks. Housekeeping uses that row to determine which RETAINED events the slot
+--    has seen. Without the row, every event that is not marked as published counts as missed.
+-- 4. It sets outbox_reads.lost_lsn, which makes writers store fallback rows until a later row or probe has arrived through
+--    the slot.
 CREATE FUNCTION outbox_cdc_probe_lost(slot text, outbox regclass, since text) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -5402,11 +6967,41 @@ COMMENT ON FUNCTION outbox_cdc_probe_lost(text, regclass, text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Registers the connector of a slot. A flag is a row of outbox_fallback that marks a fallback row and holds its LSN. Flags
--- from a restored dump or an upgraded cluster have LSNs of another WAL, so they are renumbered to come before everything in
--- this server's WAL, in their existing order. If outbox_fallback is large, an entry in outbox_bookmarks records that this
--- was done, so that the table is not scanned at every start. Registration also takes a lock before it records the outbox's
--- kind of relay, because a polling relay may be registering at the same time.
+-- Registers OutboxCdcSource as the relay of a slot's outboxes, and records changes that were made without the connector's
+-- knowledge. The connector calls this function at startup, and again at its periodic checks. "messages" says whether the
+-- connector reads logical decoding messages. "carries_bytes" says whether the connector can publish binary payloads and
+-- tombstones. If carries_bytes is NULL, the value that an earlier call has recorded stays unchanged.
+--
+-- The steps below use three terms:
+--
+-- - A flag is a row of outbox_fallback. It marks an outbox row as a fallback row, and holds an LSN. The relay publishes the
+--   fallback row before any change at or after that LSN.
+-- - A flag is inherited if it comes from a restored dump or an upgraded cluster. Its LSN then belongs to another WAL, and
+--   cannot be compared with this server's LSNs.
+-- - A bookmark is a row of outbox_bookmarks. It records how far a repeated scan of a table has got, so that the next scan
+--   need not start at the beginning.
+--
+-- The function takes these steps:
+--
+-- 1. It assigns the given slot and publication to each outbox that was never given a slot, provided that the given slot can
+--    deliver the outbox's rows. An outbox was never given a slot if it has no registered relay, its slot name is still the
+--    default "outbox", and no slot of that name exists or is recorded in outbox_slots.
+-- 2. It records a possible gap if the server has been promoted, restored or upgraded since the previous call, because each
+--    of those can undo commits. It also checks whether the slot has skipped WAL that the relay never confirmed, which can
+--    be a possible gap too (see outbox_note_slot_skip). It then stores the connector's publication and the server's
+--    identity in outbox_slots.
+-- 3. It gives new LSNs to the inherited flags. The fallback rows of those flags are older than everything in this server's
+--    WAL, so the flags get the lowest LSNs, in their existing order. Finding the inherited flags takes a scan of
+--    outbox_fallback. If that table is large, the function stores a bookmark to show that this server has examined the
+--    flags, and later calls skip the scan.
+-- 4. For each outbox, it records a possible gap if the publication has been changed or recreated.
+-- 5. It records the outbox's kind of relay, and the payloads that the connector supports. It takes a lock before it changes
+--    the kind of relay, because a polling relay may be registering at the same time.
+-- 6. It records a baseline in outbox_marks, if the outbox has no baseline yet and its slots work. The baseline is a value
+--    of the outbox's column "position". Every row with a higher position reaches the slot, whereas the other rows may be
+--    older than the slot. outbox_status needs the baseline to count the rows that the slot has missed.
+-- 7. It calls outbox_advance_bookmarks, which moves the bookmarks of other repeated scans forward, such as the bookmark of
+--    the search for fallback rows.
 CREATE FUNCTION outbox_cdc_register(slot text, publication text, messages boolean, carries_bytes boolean DEFAULT NULL) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -5499,6 +7094,9 @@ COMMENT ON FUNCTION outbox_cdc_register(text, text, boolean, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Records that PostgreSQL has failed to decode a slot from its current position, confirmed_flush_lsn. OutboxCdcSource calls
+-- it after such a failure. While the slot stays at that position, outbox_slot_check reports slot_undecodable, and writers
+-- store fallback rows.
 CREATE FUNCTION outbox_cdc_undecodable(slot text) RETURNS void
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -5512,10 +7110,24 @@ COMMENT ON FUNCTION outbox_cdc_undecodable(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Lists the outboxes to which the connector of a slot may write a probe. For each outbox, due_lsn is the LSN after which
--- the connector has to read a row of that outbox. It is the highest of the LSNs that are stored in outbox_marks and
--- outbox_reads. Stored LSNs that lie beyond the current end of the WAL are ignored, because they come from the WAL of
--- another server or timeline.
+-- Lists the outboxes to which the connector of a slot may write a probe. A probe is a test row whose arrival shows that the
+-- slot still delivers an outbox's rows. OutboxCdcSource calls this function periodically, and uses two of the result
+-- columns to decide which outboxes need a probe: last_position and due_lsn.
+--
+-- last_position is the last value that the sequence of the outbox's column "position" has handed out. Its growth between
+-- two calls shows how many rows may have been inserted. If fewer rows have arrived through the slot, the slot may have
+-- skipped rows, so the outbox may need a probe.
+--
+-- due_lsn is set if housekeeping or the writers are waiting for proof that the slot still delivers the outbox's rows. The
+-- proof is that the connector reads a row of the outbox at or after due_lsn. If the connector has read no such row, it
+-- writes a probe to provide one. due_lsn is the higher of two LSNs:
+-- - outbox_marks.noted_lsn is set while housekeeping waits to mark RETAINED rows as published. Housekeeping marks those
+--   rows only after the connector has read a later row of the same outbox.
+-- - outbox_reads.lost_lsn is set if an earlier probe did not arrive. Writers then store their events as fallback rows,
+--   until a later row or probe arrives through the slot.
+--
+-- The function ignores either LSN if it lies ahead of the current end of the WAL. Such an LSN comes from the WAL of another
+-- server or timeline.
 CREATE FUNCTION outbox_cdc_watch(slot text)
 RETURNS TABLE (outbox regclass, table_name text, last_position bigint, due_lsn pg_lsn)
 LANGUAGE sql SECURITY DEFINER
@@ -5538,10 +7150,21 @@ COMMENT ON FUNCTION outbox_cdc_watch(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns what the operator has to do next before the number of shards can be changed, or NULL. The checks are in the order
--- of the resharding procedure. One check waits for REPEATABLE READ and SERIALIZABLE transactions that are older than the
--- new publications. Such a transaction cannot see these publications, so it would keep its events in the table as fallback
--- rows.
+-- Returns why the number of shards cannot be changed yet, and what the operator has to do next. It returns NULL if the
+-- change can go ahead. Operators call it during the procedure in docs/operations/sharding.md, and outbox_change_shards
+-- calls it before it changes anything. "slot" and "publication" are the base names, from which the names for each shard are
+-- derived.
+--
+-- The function checks these conditions, in the order of that procedure:
+-- 1. The old and the new number of shards differ.
+-- 2. The slots and publications of the old and the new shards work.
+-- 3. The outbox has no held events, because the new shards would not send them.
+-- 4. No open transaction has a snapshot that is older than the new publications. A REPEATABLE READ or SERIALIZABLE
+--    transaction with such a snapshot cannot see these publications. The write functions would conclude that the
+--    publications are missing, and would keep that transaction's events in the table as fallback rows.
+-- 5. The old slots have confirmed all the WAL before the start of the new slots. The new slots cannot deliver the events in
+--    that WAL.
+-- 6. No connector is reading an old or a new slot.
 CREATE FUNCTION outbox_change_obstacle(old_shards integer, new_shards integer, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox')
 RETURNS text
 LANGUAGE sql
@@ -5584,16 +7207,25 @@ COMMENT ON FUNCTION outbox_change_obstacle(integer, integer, regclass, name, nam
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Changes the number of shards without a lock. The new connectors continue where the old ones have stopped, so no
--- writer waits, and only delivery pauses. Nothing is lost, because the old slots have confirmed all the WAL before the
--- start of the new slots. Events stay in order, because the old connectors have stopped before any new connector starts.
--- See
--- docs/development/rationale.md#how-can-the-number-of-shards-change-without-a-lock.
+-- Changes the number of shards of an outbox, and returns the LSN at which the new connectors continue.
 --
--- The new slots are advanced to the LSN that all old slots have confirmed. Events that a faster old shard has delivered
--- beyond that LSN are delivered again. The housekeeping function outbox_mark_published, which sets published_at, keeps its
--- progress in outbox_marks. That progress stays valid, because an old shard has published each row before that LSN, and a
--- new shard publishes each later row.
+-- Each shard has its own publication, slot and connector. An operator first creates the new publications and slots, while
+-- the old connectors keep running. The operator then waits until the old slots have confirmed all the WAL before the start
+-- of the new slots. Only then does the operator stop the old connectors, call this function, and start the new connectors.
+--
+-- With this order, every event is either delivered already or available in a new slot. Events stay in order, because the
+-- old connectors have stopped before any new connector starts. The change therefore needs no lock on the outbox: no writer
+-- waits, and only delivery pauses. See docs/development/rationale.md#how-can-the-number-of-shards-change-without-a-lock.
+--
+-- 1. The function fails if outbox_change_obstacle reports that a precondition is not met, for example because the old slots
+--    have not confirmed enough WAL yet.
+-- 2. It advances the new slots to the LSN that all old slots have confirmed. The fastest old shards may have delivered
+--    events beyond that LSN, and the new shards deliver those events again.
+-- 3. It transfers the outbox's row in outbox_marks to the new shards. In that row, the housekeeping function
+--    outbox_mark_published notes the RETAINED rows that it will mark as published once the slots have confirmed them. What
+--    is noted stays true with the new slots, because no event is skipped: the old shards have published the events before
+--    the LSN of step 2, and the new shards publish the later events.
+-- 4. It registers the new number of shards, by calling outbox_create.
 CREATE FUNCTION outbox_change_shards(
   old_shards integer, new_shards integer, outbox regclass DEFAULT 'outbox',
   slot name DEFAULT 'outbox', publication name DEFAULT 'outbox'
@@ -5640,11 +7272,18 @@ COMMENT ON FUNCTION outbox_change_shards(integer, integer, regclass, name, name)
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the server's system identifier and timeline. The timeline could be taken from the result of pg_walfile_name, but
--- Aurora does not support that function, so it is read from the control file. From a promotion until the next checkpoint,
--- only pg_control_recovery() shows the new timeline. That checkpoint clears the value there, and pg_control_checkpoint()
--- shows it instead. pg_control_recovery() is therefore read first, so that a checkpoint between the two reads cannot hide
--- the new timeline.
+-- Returns the server's system identifier and timeline as one string. Callers such as outbox_cdc_register and
+-- outbox_drop_partitions store the string, and later compare it to notice that the server has been promoted, restored or
+-- upgraded.
+--
+-- The timeline could be taken from the result of pg_walfile_name, but Aurora does not support that function, so the
+-- timeline is read from the control file. After a promotion, the new timeline appears in two places in turn:
+-- 1. Until the next checkpoint, only pg_control_recovery() shows it.
+-- 2. After that checkpoint, only pg_control_checkpoint() shows it, because the checkpoint clears the value in
+--    pg_control_recovery().
+--
+-- This function reads the two values in the same order. In the opposite order, a checkpoint between the two reads would
+-- hide the new timeline from both.
 CREATE FUNCTION outbox_cluster() RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -5661,8 +7300,19 @@ COMMENT ON FUNCTION outbox_cluster() IS 'Part of outbox_drop_partitions.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Marks outbox rows as fallback rows, by inserting a flag for each into outbox_fallback. It locks that table before it
--- reads the LSN, because outbox_advance_flag_bookmark relies on the lock to detect flags that are not committed yet.
+-- Marks outbox rows as fallback rows, by inserting a "flag" for each of them. A flag is a row of the table outbox_fallback.
+-- The write functions call this function when the slot cannot deliver their events, and outbox_replay_unmarked calls it for
+-- rows that are to be published again. Each of the three arrays has one element for each outbox row. If "is_retained" is
+-- true, the connector marks the outbox rows as published after their delivery instead of deleting them.
+--
+-- Each flag holds an LSN, which is the end of the WAL at the time when the flag was written. The connector's search for
+-- flags starts at a stored LSN, which is called the "bookmark". outbox_advance_flag_bookmark moves the bookmark forward. If
+-- the bookmark moved beyond the LSN of a flag that is not yet committed, the connector would miss that flag.
+--
+-- To prevent that, this function locks outbox_fallback before it reads the end of the WAL. While the lock is held,
+-- outbox_advance_flag_bookmark assumes that there is an uncommitted flag. It then keeps the bookmark at or below an LSN
+-- that it read before the lock was taken. The new flag's LSN cannot be lower than that LSN, so the connector finds the
+-- flag.
 CREATE FUNCTION outbox_flag_fallback(
   outbox regclass, positions bigint[], ids uuid[], aggregate_ids text[], is_retained boolean
 ) RETURNS void
@@ -5687,6 +7337,9 @@ COMMENT ON FUNCTION outbox_flag_fallback(regclass, bigint[], uuid[], text[], boo
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns whether a publication's name is free of capitals, whitespace, commas, quotes and backslashes. Debezium sends the
+-- name to the decoding plugin pgoutput without quoting it, so pgoutput does not find a publication whose name has such
+-- characters. outbox_create and outbox_slot_state use this function to detect such a name.
 CREATE FUNCTION outbox_is_plain_name(publication text) RETURNS boolean
 LANGUAGE sql IMMUTABLE
 SET search_path = pg_catalog, pg_temp
@@ -5699,6 +7352,9 @@ COMMENT ON FUNCTION outbox_is_plain_name(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns whether a publication publishes the inserts into a table, either because it lists the table or because it is FOR
+-- ALL TABLES. The connector's functions and the recovery of a slot use it to find the tables that a slot carries. Despite
+-- the argument's name, the table does not have to be an outbox.
 CREATE FUNCTION outbox_is_published(outbox regclass, publication text) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -5713,6 +7369,17 @@ COMMENT ON FUNCTION outbox_is_published(regclass, text) IS 'Private: whether a p
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns whether a slot has skipped WAL, and records the consequences if it has. The column outbox_slots.relay_lsn holds
+-- the highest LSN that the relay has confirmed. If the slot's position is ahead of that LSN, the slot has skipped WAL. That
+-- happens when the slot is recreated, or advanced by another program. Functions that rely on the slot's position, such as
+-- outbox_cdc_confirm, call this function first.
+--
+-- If the slot has skipped WAL, the function takes these steps:
+-- 1. It records a possible gap, unless safety copies cover the skipped events (see outbox_record_gap).
+-- 2. It clears relay_lsn, so that the same skip is not reported again.
+-- 3. For each outbox that uses the slot, it deletes the outbox's entry from the table outbox_marks. The housekeeping
+--    function outbox_mark_published uses that entry to decide which events were read from the slot, and so may be marked as
+--    published. If the entry stayed after a skip, outbox_mark_published could mark events that the relay has never read.
 CREATE FUNCTION outbox_note_slot_skip(slot text) RETURNS boolean
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -5739,6 +7406,20 @@ COMMENT ON FUNCTION outbox_note_slot_skip(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Records in outbox_slots.decodable_with that a slot can be decoded with a publication, if there is evidence for that.
+--
+-- Up to PostgreSQL 17, decoding fails at any change that was written while the publication did not exist. A slot that is
+-- older than its publication can contain such changes. On those versions, outbox_slot_check therefore reports a slot as
+-- unusable if the slot may be older than its publication, unless this function has recorded the slot as decodable.
+--
+-- Either of these facts counts as evidence:
+-- - The publication is older than all changes that the slot still has to decode. To find that out, the function compares
+--   the publication's xmin with the slot's catalog_xmin.
+-- - The caller knows that the slot can be decoded, and passes is_new = true. outbox_slot_made does so for a slot that has
+--   just been created, and outbox_queue_backlog does so for a slot that it has just decoded completely. The function
+--   ignores is_new if outbox_slots already records another publication or a decoding failure for the slot.
+--
+-- outbox_cdc_register passes is_new = false, so its call depends on the first kind of evidence alone.
 CREATE FUNCTION outbox_prove_slot(slot text, publication text, is_new boolean) RETURNS void
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -5758,6 +7439,9 @@ COMMENT ON FUNCTION outbox_prove_slot(text, text, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Deletes the obsolete flags of an outbox. A flag is a row of outbox_fallback that marks an outbox row as a fallback row.
+-- It is obsolete when that outbox row has been deleted or marked as published. outbox_resend calls this function after it
+-- has sent the unpublished rows again.
 CREATE FUNCTION outbox_prune_flags(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -5776,8 +7460,13 @@ COMMENT ON FUNCTION outbox_prune_flags(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the OIDs and versions of the catalog rows that put the table into the publications of all shards. The result
--- changes if a publication is altered, or if the table is removed and added again.
+-- Returns a string that identifies how an outbox is included in the publications of all its shards. The string consists of
+-- the OIDs and versions (xmin) of the rows in pg_publication and pg_publication_rel. It changes if a publication is
+-- altered, or if the table is removed from a publication and added again.
+--
+-- Such a change can lose events. For example, the slot does not deliver the events that were written while the table was
+-- not in the publication. To notice a change, callers store the string in outbox_registry and outbox_marks, and later
+-- compare it with the current result.
 CREATE FUNCTION outbox_publication_entry(outbox regclass, publication name, shards integer) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp
@@ -5794,9 +7483,13 @@ COMMENT ON FUNCTION outbox_publication_entry(regclass, name, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Checks the slot and the publication of each shard. outbox_write tests the same conditions to decide whether it may delete
--- its row, or must keep it as a fallback row. For speed, outbox_write does not call this function, which builds a message.
--- RelayObstacleIT checks that the two functions agree.
+-- Checks the slot and the publication of each shard of an outbox. It returns a message about the first problem that would
+-- keep the CDC relay from delivering a new event, or NULL if there is none. Operators, outboxctl and the functions for
+-- housekeeping and recovery call it.
+--
+-- outbox_write tests the same conditions to decide whether it may delete its row, or must keep it as a fallback row. For
+-- speed, outbox_write does not call this function, which builds a message. The test RelayObstacleIT checks that the two
+-- functions agree.
 CREATE FUNCTION outbox_relay_obstacle(
   outbox regclass DEFAULT 'outbox', slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL
 ) RETURNS text
@@ -5830,8 +7523,10 @@ COMMENT ON FUNCTION outbox_relay_obstacle(regclass, name, name, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns why the slot of one shard would not deliver a row that is inserted now, or NULL. It turns the code from
--- outbox_slot_check into a message.
+-- Returns why the slot of one shard would not deliver a row that is inserted now, or NULL if it would deliver the row. The
+-- function turns the code from outbox_slot_check into a message, for callers such as outbox_relay_obstacle and
+-- outbox_cdc_check. "filter" is the row filter that the shard's publication must have, or NULL for an outbox without
+-- shards.
 CREATE FUNCTION outbox_shard_obstacle(outbox regclass, slot text, publication text, filter text) RETURNS text
 LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -5858,8 +7553,14 @@ COMMENT ON FUNCTION outbox_shard_obstacle(regclass, text, text, text) IS 'Part o
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Checks whether a slot would deliver a row that is inserted now. The same code works on every server version, so the
--- generated write functions that use this check remain safe after pg_upgrade.
+-- Checks whether a slot would deliver a row that is inserted into the given outbox table now. It returns NULL if so, and
+-- otherwise a code such as slot_missing, which outbox_shard_obstacle turns into a message. "filter" is the row filter that
+-- the publication of a shard must have, or NULL for an outbox without shards. The callers include the connector's SQL
+-- functions, and the functions that spill or recover a slot.
+--
+-- pg_upgrade carries functions over to the new server version unchanged, including the generated write functions that rely
+-- on this check. The check therefore has the same source code on every version, and adapts to the version when it runs.
+-- This keeps the write functions safe after an upgrade.
 CREATE FUNCTION outbox_slot_check(outbox regclass, slot text, publication text, filter text) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -5872,11 +7573,22 @@ $function$;
 COMMENT ON FUNCTION outbox_slot_check(regclass, text, text, text) IS
   'Private: NULL if the slot would deliver a row that is inserted now, otherwise a code that outbox_shard_obstacle explains.';
 
--- Evaluates the conditions of outbox_slot_check. The write functions cache the result of this check, and call this function
--- again whenever the cached result has expired.
+-- Evaluates the conditions of outbox_slot_check. "fault" is the code that outbox_slot_check returns. "keeps_wal" is true
+-- while the WAL that the slot needs is within the limit max_slot_wal_keep_size. The write functions call outbox_slot_state
+-- directly. They cache a successful check, and repeat the call when the cached result has expired.
 --
--- It has no SET clause, so that PostgreSQL inlines it into the caller's query and plans it with the caller's constants.
--- Every caller fixes its search_path, and only the owner may call it.
+-- Up to PostgreSQL 17, decoding fails at any change that was written while the publication did not exist. A slot that is
+-- older than its publication can contain such a change. On those versions, the function therefore reports the fault
+-- slot_unproven if the slot may be older than the publication. It does not report that fault if outbox_slots.decodable_with
+-- records that the slot can be decoded with this publication.
+--
+-- The query reads the columns prqual and prattrs of pg_publication_rel. PostgreSQL 14 does not have these two columns. To
+-- keep the query valid on that version, the subquery postgres_14 supplies a row with two NULL columns of the same names. On
+-- PostgreSQL 14, the names resolve to that row instead of pg_publication_rel.
+--
+-- The function has no SET clause, so that PostgreSQL inlines it into the caller's query and plans it with the caller's
+-- constants. It is safe without its own search_path, because every caller sets a fixed search_path, and only the function's
+-- owner may call it.
 CREATE FUNCTION outbox_slot_state(outbox regclass, slot text, publication text, filter text)
 RETURNS TABLE (fault text, keeps_wal boolean)
 LANGUAGE sql STABLE
@@ -5920,10 +7632,14 @@ $function$;
 COMMENT ON FUNCTION outbox_slot_state(regclass, text, text, text) IS
   'Private: the code of outbox_slot_check, and whether the slot is within its limit of WAL.';
 
--- Returns a message unless the publication publishes the outbox's inserts with exactly this row filter. PostgreSQL ignores
--- the filter if the publication also includes the table's whole schema, or if it publishes partitions under their own
--- names. PostgreSQL 14 lacks the catalog entries for row filters and schemas that the query reads. The function is
--- therefore written in PL/pgSQL, which resolves names only when it runs a statement.
+-- Checks the row filter of a shard's publication, for outbox_slot_state. It returns NULL if the publication publishes the
+-- outbox's inserts with exactly this filter, and a message if it does not. PostgreSQL ignores the filter if the publication
+-- also includes the table's whole schema, or if it publishes partitions under their own names. The function reports those
+-- two cases too.
+--
+-- PostgreSQL 14 lacks the catalog entries for row filters and schemas that the query reads, so an SQL function with this
+-- query could not be created there. The function is therefore written in PL/pgSQL, which resolves names only when it runs a
+-- statement.
 CREATE FUNCTION outbox_filter_obstacle(outbox regclass, publication text, filter text) RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, outbox_home, pg_temp
@@ -5948,9 +7664,14 @@ COMMENT ON FUNCTION outbox_filter_obstacle(regclass, text, text) IS 'Part of out
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Detects that a slot has moved beyond outbox_slots.relay_lsn, the highest LSN that the relay has confirmed. The relay
--- updates relay_lsn first, and then confirms the LSN to the slot. This function reads the two in the opposite order, so
--- that it cannot mistake a concurrent confirmation for skipped WAL.
+-- Returns a message if a slot has skipped WAL, and NULL if it has not. The column outbox_slots.relay_lsn holds the highest
+-- LSN that the relay has confirmed. A slot has skipped WAL if its confirmed_flush_lsn is ahead of relay_lsn. That happens
+-- when the slot is recreated, or advanced by another program. This function changes nothing. The view outbox_status shows
+-- the message, and outbox_note_slot_skip records the consequences of the skip, such as a possible gap.
+--
+-- The relay may confirm an LSN while this function runs. The relay updates relay_lsn first, and then confirms the LSN to
+-- the slot. This function reads in the opposite order: the slot first, and relay_lsn second. If it sees the slot's new
+-- position, it therefore also sees the new relay_lsn, and does not mistake the confirmation for skipped WAL.
 CREATE FUNCTION outbox_slot_skip(slot text) RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -5970,10 +7691,15 @@ COMMENT ON FUNCTION outbox_slot_skip(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the current end of the WAL. If wal_level is not logical, it returns the LSN of the last checkpoint instead,
--- because pg_current_wal_insert_lsn() then raises an error on Aurora. That LSN is good enough: no logical slot exists at
--- such a wal_level, and changing wal_level takes a restart. The last checkpoint therefore lies after all slots that existed
--- earlier, and before all slots that are created later.
+-- Returns the current end of the WAL. Callers such as outbox_flag_fallback store this LSN as a boundary. Everything that
+-- has already been written lies before the boundary, and later changes that a slot reads lie after it.
+--
+-- On Aurora, pg_current_wal_insert_lsn() raises an error if wal_level is not logical. At such a wal_level, this function
+-- therefore returns the LSN of the last checkpoint instead.
+--
+-- That LSN is good enough as a boundary. No logical slot exists at such a wal_level. Changing wal_level takes a restart,
+-- and a restart writes a checkpoint. The last checkpoint therefore lies after all WAL that an earlier logical slot has
+-- read, and before all WAL that a future logical slot will read.
 CREATE FUNCTION outbox_wal_end() RETURNS pg_lsn
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -5991,10 +7717,21 @@ COMMENT ON FUNCTION outbox_wal_end() IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Stores safety copies of events that have been decoded from a slot, and returns their number. An event is not copied if
--- its row is still in the outbox, as a retained row is, or if its writer has already stored a
--- safety copy. The LSN of a writer's copy lies between the event and its commit, so only that range of outbox_copies is
--- searched.
+-- Stores safety copies of events that have been decoded from a slot, and returns the number of copies stored. The command
+-- "outboxctl spill" calls this function when the command cannot advance the slot. The copies let the events survive if the
+-- slot is lost.
+--
+-- "of_outbox" is the OID of the outbox, and "end_lsn" is an LSN by which all the given events have committed. The four
+-- arrays are parallel, and have one element for each event:
+-- - lsns: the event's LSN.
+-- - micros: the event's commit time, in microseconds since 1970.
+-- - is_message: whether the event is a logical decoding message instead of a row.
+-- - contents: the content of the message, or for a row a JSON object with the text of each column.
+--
+-- An event needs no copy if its row is still in the outbox, as a RETAINED row is. Nor does it need one if its writer has
+-- already stored a safety copy in outbox_copies. The LSN of a writer's copy lies between the event's LSN and the commit of
+-- the event's transaction. The function therefore searches for the writers' copies only between the first event's LSN and
+-- "end_lsn".
 CREATE FUNCTION outbox_cdc_copy(
   slot text, publication text, of_outbox bigint, lsns bigint[], micros bigint[], end_lsn bigint, is_message boolean[], contents bytea[])
 RETURNS bigint
@@ -6044,6 +7781,17 @@ COMMENT ON FUNCTION outbox_cdc_copy(text, text, bigint, bigint[], bigint[], bigi
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Records in outbox_copying how far outboxctl spill has secured the events of a slot. The command secures an event either
+-- by moving it out of the slot into a table, or by storing a safety copy of it. The function returns the column copied_lsn,
+-- so that a later run of the command can continue copying from that LSN.
+--
+-- - "copied" is the new value of copied_lsn. The events of every transaction that committed before this LSN have been
+--   copied. NULL keeps the stored value.
+-- - "spilled" is a point in time. Every event that was written before that time has been secured. NULL keeps the stored
+--   value.
+-- - "forces_copies" is whether writers have to store a safety copy of each new event. The column forced_at holds the time
+--   at which they must start. A writer caches its decision about copies for one second, so the function sets forced_at one
+--   second into the future. Copying is forced until Kafka has acknowledged every record up to a time after forced_at.
 CREATE FUNCTION outbox_cdc_secured(slot text, copied pg_lsn, spilled timestamptz, forces_copies boolean) RETURNS pg_lsn
 LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6060,10 +7808,26 @@ COMMENT ON FUNCTION outbox_cdc_secured(text, pg_lsn, timestamp with time zone, b
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Deletes the safety copies below the slot's restart_lsn. Their events are delivered, because a transaction that wrote
--- before restart_lsn has committed before confirmed_flush_lsn. The slot's position is read before outbox_slots.relay_lsn,
--- the highest LSN that the relay has confirmed. With that order of the reads, a slot that has been recreated is always
--- found to be ahead of relay_lsn, and in that case nothing is deleted.
+-- Processes the safety copies of a slot's events. The function restores one batch of copies whose events the slot has lost,
+-- deletes one batch of copies whose events are delivered, and returns the two numbers. OutboxCdcSource, outboxctl spill and
+-- outbox_beat call it. max_rows limits each batch, for each outbox.
+--
+-- Each copy has the LSN at which it was written. The function compares that LSN with two others:
+-- - The slot's restart_lsn. A transaction that wrote before restart_lsn has committed before the slot's
+--   confirmed_flush_lsn, so the slot has passed that transaction's events.
+-- - outbox_copying.read_from, the LSN since which the slot has skipped no WAL. If the slot has passed an event that was
+--   written at or after read_from, the event is delivered. An earlier event may have been skipped instead.
+--
+-- The function takes these steps:
+-- 1. It turns the copies of the lost events into fallback rows (see outbox_restore_copies).
+-- 2. It deletes the copies from read_from up to restart_lsn, because their events are delivered.
+-- 3. If the table outbox_copies is large, the function stores in outbox_bookmarks the LSN that step 2 has reached. The next
+--    call starts at that LSN, so that it does not have to step over the deleted rows.
+--
+-- If the slot has been recreated, its position has advanced without any delivery, so step 2 must delete nothing. The
+-- function recognizes a recreated slot because its confirmed_flush_lsn is ahead of outbox_slots.relay_lsn, the highest LSN
+-- that the relay has confirmed. It reads the slot's LSNs first, and compares them with relay_lsn in the next statement.
+-- This order ensures that the comparison checks the very LSNs that step 2 uses.
 CREATE FUNCTION outbox_cdc_settle_copies(slot text, max_rows integer, OUT restored bigint, OUT deleted bigint)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
@@ -6107,6 +7871,12 @@ COMMENT ON FUNCTION outbox_cdc_settle_copies(text, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the time at which the event of an outbox's oldest safety copy was written, or NULL if the outbox has no copies.
+-- outboxctl status shows this time.
+--
+-- Deleted copies leave entries in the index until a vacuum removes them, and a search from the start of the index would
+-- have to read all those entries. The search therefore starts at the LSN up to which outbox_cdc_settle_copies has deleted
+-- copies, if that function has stored such an LSN in outbox_bookmarks.
 CREATE FUNCTION outbox_copies_since(outbox regclass) RETURNS timestamptz
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
@@ -6122,9 +7892,17 @@ COMMENT ON FUNCTION outbox_copies_since(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the time from which writers store safety copies, unless Kafka acknowledges further records. PostgreSQL resolves
--- the names in a RETURN body when the function is created. The function therefore needs no SET clause for search_path, and
--- without such a clause PostgreSQL can inline it.
+-- Returns the time from which writers store safety copies, unless Kafka acknowledges further records before then.
+-- outbox_is_copying_due and outbox_record_gap call it. "state" is the slot's row of outbox_copying. "copy_after" is the
+-- delay that outbox_set_copy_after has set, or NULL for the default. The default is 30 seconds, or healthy_age if that is
+-- longer. healthy_age is how old the last acknowledged time can get while the connector is healthy.
+--
+-- The result is the last acknowledged time plus the delay. Before the first acknowledgment, the delay counts from
+-- enabled_at, the time at which the rule for copying last changed. outboxctl spill can force an earlier start by setting
+-- forced_at. If healthy_age is NULL, no connector deletes copies, so writers store none and the result is NULL.
+--
+-- PostgreSQL resolves the names in a RETURN body when the function is created. The function therefore needs no SET clause
+-- for search_path, and without such a clause PostgreSQL can inline it.
 CREATE FUNCTION outbox_copying_starts(state outbox_copying, copy_after interval) RETURNS timestamptz
 LANGUAGE sql STABLE
 RETURN CASE WHEN state.healthy_age IS NOT NULL THEN least(
@@ -6136,6 +7914,13 @@ COMMENT ON FUNCTION outbox_copying_starts(outbox_copying, interval) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Removes the safety copies of a slot that OutboxCdcSource will not read any more. outbox_set_relay calls it when another
+-- kind of relay takes over, and outbox_forget_slots calls it when the slot is dropped on purpose.
+--
+-- 1. Some copies may belong to lost events, which the slot can no longer deliver and is not known to have delivered. The
+--    function turns those copies into fallback rows, so that the events are still published.
+-- 2. It deletes the remaining copies.
+-- 3. It deletes the slot's row in outbox_copying. Without that row, writers store no further copies for the slot.
 CREATE FUNCTION outbox_end_copying(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
@@ -6151,10 +7936,18 @@ COMMENT ON FUNCTION outbox_end_copying(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Discards a slot's stored times that lie in the future because the server's clock was set back. If they were kept, they
--- would look like progress of the relay once the clock reached them. The function sets acknowledged_at to -infinity, which
--- has two effects. Writers store a safety copy of every event. And outbox_beat ignores the acknowledgment times that the
--- connector reports, because those times can still date from before the clock was set back.
+-- Discards the timestamps that are stored for a slot, if any of them lies in the future. That happens when the server's
+-- clock is set back. If those timestamps were kept, they would look like new progress of the relay once the clock reached
+-- them. The callers are outbox_beat, which writes the connector's heartbeats, and outbox_set_copy_after.
+--
+-- The timestamps are in the slot's heartbeats, and in the slot's row of outbox_copying. That row decides when writers store
+-- safety copies. With each heartbeat, the connector reports the time up to which Kafka has acknowledged every record.
+-- outbox_beat stores the reported time in the row's column acknowledged_at.
+--
+-- When this function discards the timestamps, it sets acknowledged_at to -infinity. That value has two effects:
+-- - Writers store a safety copy of every event, as they do whenever acknowledged_at is too old.
+-- - outbox_beat ignores the times that the connector reports, because those times can still date from before the clock was
+--   set back. outbox_beat accepts the reported times again once the slot has confirmed a new heartbeat.
 CREATE FUNCTION outbox_forget_future_times(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
@@ -6170,6 +7963,8 @@ COMMENT ON FUNCTION outbox_forget_future_times(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns whether any outbox that a slot serves has a safety copy. The copies of the outbox's other shards count too.
+-- Callers such as outbox_beat use it to skip the restoring and deleting of copies when there are none.
 CREATE FUNCTION outbox_has_copies(slot text) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
@@ -6183,10 +7978,15 @@ COMMENT ON FUNCTION outbox_has_copies(text) IS 'Private: whether an outbox of a 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns whether any of a slot's stored times lies in the future. forced_at, the time from which outboxctl spill makes
--- writers store safety copies, may lie one second in the future, because that command sets it so far ahead. PostgreSQL
--- resolves the names in a RETURN body when the function is created. The function therefore needs no SET clause for
--- search_path, and without such a clause PostgreSQL can inline it.
+-- Returns whether any time in a slot's row of outbox_copying lies in the future, which means that the server's clock has
+-- been set back. Callers such as outbox_is_copying_due then cannot use those times to tell how far the relay has got.
+--
+-- forced_at is the time from which outboxctl spill makes writers store safety copies. That command deliberately sets
+-- forced_at to one second in the future. This function therefore allows forced_at to be up to one second ahead of the
+-- clock.
+--
+-- PostgreSQL resolves the names in a RETURN body when the function is created. The function therefore needs no SET clause
+-- for search_path, and without such a clause PostgreSQL can inline the function.
 CREATE FUNCTION outbox_has_future_times(state outbox_copying) RETURNS boolean
 LANGUAGE sql VOLATILE
 RETURN coalesce(
@@ -6197,6 +7997,17 @@ COMMENT ON FUNCTION outbox_has_future_times(outbox_copying) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns whether a slot has lost events that have safety copies. An event is lost if the slot can no longer deliver it.
+-- admin/3_slot.sql calls this function to find out whether copies have to be restored.
+--
+-- Each copy has an LSN that shows where its event lies in the WAL. The state of the slot determines which events are lost:
+--
+-- - If the slot is missing or invalidated, the events of all copies count as lost.
+-- - If the slot is ahead of the last LSN that the relay has confirmed, it has been recreated, or advanced by another
+--   program. The events before the slot's confirmed_flush_lsn then count as lost.
+-- - Otherwise, the slot works, but may have skipped WAL at an earlier time. The column outbox_copying.read_from holds the
+--   LSN since which the slot has skipped nothing, so only the events before read_from count as lost. If read_from is not
+--   known, the function uses confirmed_flush_lsn instead.
 CREATE FUNCTION outbox_has_lost_copies(slot text) RETURNS boolean
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
@@ -6215,6 +8026,22 @@ COMMENT ON FUNCTION outbox_has_lost_copies(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns whether writers have to store safety copies, because the relay of one of the given slots is behind. The write
+-- functions call it with the slots of all shards of their outbox. "copy_after" is how far behind the relay may be before
+-- copying starts, or NULL for the default.
+--
+-- The table outbox_copying has a row for each slot. With each heartbeat, our connector OutboxCdcSource records in that row
+-- the time up to which Kafka has acknowledged every record. outbox_is_copying_due tests whether that time is too old. If it
+-- is, the slot needs copies, with two exceptions:
+--
+-- - The slot's row comes from another PostgreSQL cluster, for example through a restored dump. Its time then does not
+--   describe a relay of this cluster.
+-- - Debezium's own connector class, PostgresConnector, has taken over the slot from OutboxCdcSource. PostgresConnector
+--   updates the row only if its heartbeat query calls outbox_beat. Without such a query, the time would stay too old, and
+--   writers would store copies forever.
+--
+-- If the function lacks a privilege that it needs to check for these two cases, it returns true instead of raising the
+-- permission error. A needless copy does no harm, whereas the error would fail the application's write.
 CREATE FUNCTION outbox_needs_copies(slots text[], copy_after interval) RETURNS boolean
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET jit = off
@@ -6243,9 +8070,17 @@ $function$;
 COMMENT ON FUNCTION outbox_needs_copies(text[], interval) IS
   'Private: whether the relay of one of these slots is behind.';
 
--- Returns whether the stored times of a slot call for safety copies. This is the first condition of outbox_needs_copies,
--- and the write functions also evaluate it when they check the slot. It looks one second ahead, because a writer caches the
--- answer for that long. Like outbox_slot_state, it has no SET clause, so that PostgreSQL can inline it.
+-- Returns whether the times in a slot's row of outbox_copying call for safety copies. "state" is that row. This is the
+-- first condition of outbox_needs_copies, and the write functions also evaluate it when they check the slot.
+--
+-- The column healthy_age is set only by a connector that deletes the copies of delivered events. If that column is NULL,
+-- nothing would delete the copies, so the result is always false. Otherwise, the result is true in two cases:
+--
+-- - Copying has started, or starts within the next second. outbox_copying_starts calculates the start time. The extra
+--   second is needed because a writer caches the result for that long.
+-- - The server's clock has been set back. The stored times then do not show how far the relay has got.
+--
+-- The function has no SET clause, so that PostgreSQL can inline it.
 CREATE FUNCTION outbox_is_copying_due(state outbox_copying, copy_after interval) RETURNS boolean
 LANGUAGE sql VOLATILE
 AS $function$
@@ -6258,6 +8093,12 @@ COMMENT ON FUNCTION outbox_is_copying_due(outbox_copying, interval) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the first max_rows safety copies of one shard whose LSN is at least "start" and below "before", in the order of
+-- their LSNs. "of_shards" is the outbox's number of shards, and "of_shard" selects one of them. In the result, row_id is
+-- the copy's ctid, and "bytes" is the stored size of its event.
+--
+-- The functions that restore, delete and report copies call it. Its SET clauses make the planner read the primary key's
+-- index in order, even if the table's statistics are outdated.
 CREATE FUNCTION outbox_next_copies(outbox regclass, of_shards integer, of_shard integer, start pg_lsn, before pg_lsn, max_rows integer)
 RETURNS TABLE (row_id tid, lsn pg_lsn, written_at timestamptz, bytes integer)
 LANGUAGE sql STABLE
@@ -6273,12 +8114,34 @@ COMMENT ON FUNCTION outbox_next_copies(regclass, integer, integer, pg_lsn, pg_ls
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Stores the time up to which Kafka has acknowledged every record. Writers store safety copies when that time is too old.
--- Before the first acknowledgment, they measure the age from enabled_at instead, which is the time at which the rule for
--- copying last changed. If the first acknowledged time is older
--- than enabled_at, writers begin to copy only at this call, so enabled_at is set to the current time.
+-- Stores a slot's "acknowledged time" in outbox_copying.acknowledged_at. That is the time up to which Kafka has
+-- acknowledged every record. The connector reports it with its heartbeats. outbox_beat calls this function for each
+-- heartbeat, provided that the connector is one that deletes the safety copies of delivered events.
 --
--- acknowledged_at never moves back, because a restarted task first reports the old heartbeats that its slot sends again.
+-- Writers store safety copies when the acknowledged time is older than a certain delay. An operator can set that delay with
+-- outbox_set_copy_after. The default delay is derived from the argument declared_age. That argument comes from the
+-- connector, and is the greatest age that the acknowledged time can reach while the connector is healthy. The operator's
+-- setting and declared_age together are the "rule for copying".
+--
+-- If the slot is lost, outbox_record_gap needs the time from which every event has a copy. It calculates that time as the
+-- acknowledged time plus the delay. The result is wrong if writers began to follow the current rule only later. The column
+-- enabled_at therefore records when they began to follow it, and no event before enabled_at is assumed to have a copy.
+--
+-- The function takes these steps:
+-- 1. It corrects enabled_at when the connector reports its first acknowledged time. Until that first acknowledgment,
+--    writers count the delay from enabled_at. Suppose that enabled_at is 12:00:00 and the delay is 30 seconds, so writers
+--    would begin to copy at 12:00:30. At 12:00:10, the connector reports its first acknowledged time, 11:55:00. That time
+--    is older than the delay, so writers begin to copy at once. But outbox_record_gap would calculate that they began at
+--    11:55:30. So if the first acknowledged time is older than enabled_at, the function sets enabled_at to the current
+--    time, here 12:00:10.
+-- 2. It stores the acknowledged time, but never moves acknowledged_at back. The connector can report an older time after
+--    its task has restarted, because the slot then sends old heartbeats again, and the task first reports the times of
+--    those heartbeats.
+-- 3. It moves enabled_at forward if the rule has changed recently. A transaction that was open when the rule changed can
+--    have written events without copies. outbox_note_new_rule has stored a list of those transactions, and the calls of
+--    this function keep moving enabled_at forward until all of them have ended.
+-- 4. It stores declared_age in the column healthy_age. If the value differs from the previous one, the rule has changed,
+--    and the function records that with outbox_note_new_rule.
 CREATE FUNCTION outbox_note_acknowledged(slot text, declared_age interval, acknowledged timestamptz) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -6317,10 +8180,22 @@ COMMENT ON FUNCTION outbox_note_acknowledged(text, interval, timestamp with time
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records that the rule for when writers store safety copies has changed, and lists the transactions that are open. Such a
--- transaction can have written events without copies. outbox_beat therefore keeps moving enabled_at, the time from which
--- the new rule counts, forward until the listed transactions have ended. The list is kept in the unlogged table
--- outbox_bookmarks. A crash empties that table, but it also ends the transactions.
+-- Records that the rule for storing safety copies has changed, by setting outbox_copying.enabled_at to the current time. If
+-- the slot is lost, only the events that were written after enabled_at are assumed to have copies.
+--
+-- The rule is that writers store copies once Kafka has acknowledged nothing for a certain delay. The rule changes in two
+-- cases:
+-- - An operator sets another delay. outbox_set_copy_after then calls this function.
+-- - The connector reports a different healthy_age, from which the default delay is derived. outbox_note_acknowledged then
+--   calls this function. healthy_age is how old Kafka's last recorded acknowledgment can get while the connector is
+--   healthy.
+--
+-- A transaction that is open when the rule changes can have written events without copies. This function therefore also
+-- stores a list of the open transactions. Until all of them have ended, the heartbeat function outbox_beat keeps moving
+-- enabled_at forward, so that their events are not assumed to have copies.
+--
+-- The list is stored in the unlogged table outbox_bookmarks. A crash empties that table, but that is harmless, because a
+-- crash also ends the transactions.
 CREATE FUNCTION outbox_note_new_rule(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
@@ -6334,9 +8209,13 @@ COMMENT ON FUNCTION outbox_note_new_rule(text) IS 'Private: records that the rul
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the IDs of the other open transactions of this database that have written something. If the role may not read
--- pg_stat_activity or pg_prepared_xacts, the function uses pg_locks instead. That result also includes the transactions of
--- other databases. Listing too many is safe, because a caller then only waits longer for the listed transactions to end.
+-- Returns the IDs of the open transactions of this database that have written something, except for the caller's own
+-- transaction. outbox_note_new_rule and outbox_note_acknowledged use it to wait for transactions that may have written
+-- events without safety copies.
+--
+-- If the role may not read pg_stat_activity or pg_prepared_xacts, the function uses pg_locks instead. That result also
+-- includes the transactions of other databases. Listing too many is safe, because a caller then only waits longer for the
+-- listed transactions to end.
 CREATE FUNCTION outbox_open_transactions() RETURNS text[]
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -6360,6 +8239,32 @@ COMMENT ON FUNCTION outbox_open_transactions() IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Restores the safety copies that are due, by turning them into fallback rows, and returns the number of copies that it has
+-- processed. A copy is due if the slot can no longer deliver the copy's event, and nothing proves that the slot has already
+-- delivered that event. outbox_cdc_settle_copies, outbox_end_copying and the recovery of a slot call this function.
+-- max_rows is the largest number of copies to restore for each outbox. If it is NULL, all due copies are restored.
+--
+-- Each copy has the LSN at which it was written. The function first determines due_before, the LSN below which copies are
+-- due. There are three cases:
+-- - The slot is missing or invalidated, or the copies come from another PostgreSQL cluster, as after a restored dump or an
+--   upgrade. All copies are due.
+-- - No connector has taken the slot yet, which a connector does by registering for it. The slot cannot deliver anything
+--   before its confirmed_flush_lsn, so the copies before that LSN are due. The function does not store that LSN for later
+--   calls, because the recovery may still advance the slot.
+-- - A connector has taken the slot. outbox_copying.read_from is the LSN since which the slot has skipped no WAL, so only
+--   the copies before read_from are due. If read_from is not known yet, the function sets it to confirmed_flush_lsn.
+--
+-- The function then takes these steps:
+-- 1. Each copy records the shard of its event. If the number of shards has changed since a copy was stored, the function
+--    computes the copy's shard again.
+-- 2. It restores the copies that are due. Each resulting fallback row gets an LSN, and the relay publishes the row before
+--    any change that the slot delivers at or after that LSN. A row normally gets the LSN of its copy. Copies from another
+--    cluster, however, are older than everything in this server's WAL, so their rows get the LSN 0/1 and are published
+--    first.
+-- 3. If the copies come from another cluster, the slot's row in outbox_copying describes that cluster too. The function
+--    deletes that row once all of those copies are restored.
+-- 4. It adds the number of processed copies to the setting outbox.restored_copies of the database session. admin/3_slot.sql
+--    and outboxctl recover read that setting to report the total of all calls.
 CREATE FUNCTION outbox_restore_copies(slot text, max_rows integer) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
@@ -6419,6 +8324,12 @@ COMMENT ON FUNCTION outbox_restore_copies(text, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the time up to which the events of a slot are safe even if the slot is lost, or NULL if no such time is known. An
+-- event is safe if Kafka has acknowledged it, or if outboxctl spill has moved or copied it into a table. outbox_record_gap
+-- uses the result as the start of a possible gap.
+--
+-- The function ignores a heartbeat or a spill whose recorded time lies in the future. Such a time was recorded before the
+-- server's clock was set back.
 CREATE FUNCTION outbox_secured_until(slot text) RETURNS timestamptz
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -6433,6 +8344,16 @@ COMMENT ON FUNCTION outbox_secured_until(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Sets when the writers of an outbox start to store safety copies, and regenerates the outbox's write functions. Operators
+-- call it, directly or through outboxctl install --copy-after. "after" has one of these values:
+-- - An interval from 0s to 1 year. Copying starts when Kafka has acknowledged nothing for that long, so 0s copies every
+--   event.
+-- - "never". Writers store no copies.
+-- - "default". The interval is 30 seconds, or longer if the connector reports less often.
+--
+-- The default depends on the connector because writers learn of Kafka's acknowledgments only from the reports in the
+-- connector's heartbeats. If a healthy connector can go more than 30 seconds without reporting an acknowledgment, the
+-- default interval is extended to that longer time. Otherwise writers would store copies although the connector is healthy.
 CREATE FUNCTION outbox_set_copy_after(after text, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -6472,9 +8393,12 @@ COMMENT ON FUNCTION outbox_set_copy_after(text, regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the statement with which a write function stores safety copies. "events" is a FROM item with the columns id,
--- aggregate_id and event. The statement reads the WAL insert position for each copy. Inserting a copy itself writes WAL, so
--- the copies of one call get rising LSNs.
+-- Returns the text of the INSERT statement with which a write function stores safety copies. outbox_regenerate uses it when
+-- it generates the write functions of an outbox. "events" is the text of a FROM item with the columns id, aggregate_id and
+-- event.
+--
+-- The statement reads the WAL insert position for each copy, and stores it as the copy's LSN. Inserting a copy itself
+-- writes WAL, so the copies of one call get rising LSNs.
 CREATE FUNCTION outbox_template_copy(outbox regclass, events text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -6484,7 +8408,12 @@ $function$;
 
 COMMENT ON FUNCTION outbox_template_copy(regclass, text) IS 'Private: part of outbox_regenerate.';
 
--- Returns the same statement with another expression for the LSN, by which recovery orders the copies.
+-- Returns the same statement as outbox_template_copy, but takes the copy's LSN from the SQL expression "lsn".
+--
+-- outbox_template_transient uses this form to keep the copies in order. Suppose that inserting event A fires a user's AFTER
+-- trigger, which writes event B. The copy of B is then stored before the copy of A. If each copy got the WAL position at
+-- which it is stored, B would have the lower LSN. Copies are restored in the order of their LSNs, so B would be restored
+-- before A. outbox_template_transient therefore passes a variable that holds the WAL position from before the trigger ran.
 CREATE FUNCTION outbox_template_copy_at(outbox regclass, events text, lsn text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -6501,6 +8430,14 @@ COMMENT ON FUNCTION outbox_template_copy_at(regclass, text, text) IS 'Private: p
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the name of the custom setting in which a writer's database session caches whether it has to store safety copies.
+-- The templates of the write functions use this name. The name contains a hash of four values: the outbox, its slot, its
+-- number of shards, and the delay from outbox_set_copy_after. Writers start to store copies when Kafka has acknowledged
+-- nothing for that delay. A change of any of the four values gives a new name, so the answer that was cached under the old
+-- name is not used.
+--
+-- The result is NULL if the writers of the outbox never store copies. That is the case if the registered relay is not
+-- "cdc", if the table is partitioned, or if outbox_set_copy_after has set "never".
 CREATE FUNCTION outbox_template_copy_setting(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -6515,10 +8452,17 @@ COMMENT ON FUNCTION outbox_template_copy_setting(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Adds a slot to outbox_copying, unless it is already there. The column read_from is the LSN since which the slot has
--- skipped nothing, and normally starts at 0/0. If safety copies exist before the slot is added, they were made for another
--- slot, and this slot cannot be assumed to deliver their events. read_from is then NULL, which means that the LSN is not
--- known yet.
+-- Adds a row for a slot to outbox_copying, unless the slot already has one. That table holds each slot's state for safety
+-- copies. The functions that handle heartbeats, spills and the restoring of copies call this function before they use the
+-- row.
+--
+-- The row's column read_from is an LSN after which the slot has skipped no WAL. The slot itself delivers the events after
+-- that LSN, so only earlier events have to be restored from their safety copies. The initial value of read_from depends on
+-- whether copies already exist:
+--
+-- - If there are no copies, there is nothing to restore, and read_from starts at the lowest LSN, 0/0.
+-- - If there are copies, they were made for another slot, and this slot cannot be assumed to deliver their events.
+--   read_from then starts as NULL, which means that the LSN is unknown until a connector has started to read the slot.
 CREATE FUNCTION outbox_track_copies(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
@@ -6534,6 +8478,16 @@ COMMENT ON FUNCTION outbox_track_copies(text) IS 'Private: adds a slot to outbox
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the entries that outbox_held_discards has for a slot and the given event IDs. Such an entry, a "discard", records
+-- that an operator has discarded or corrected an event. The slot can still deliver the original version of that event
+-- again. The CDC relay calls this function to recognize the original, so that it does not publish it.
+--
+-- The result columns tell the relay which of the changes that the slot delivers an entry applies to:
+-- - Normally, lsn is the event's LSN as a number, and fallback_of is NULL. The entry applies only to the change with that
+--   event ID and that LSN.
+-- - If the event was a fallback row, the relay read it from the outbox table, and does not know the LSN of its insert. lsn
+--   is then only an upper bound, and fallback_of names the event's outbox as schema.table. The entry applies to every
+--   change of that outbox that has the event's ID and an LSN below the bound.
 CREATE FUNCTION outbox_cdc_discards_of(slot text, event_ids uuid[]) RETURNS TABLE (lsn bigint, event_id uuid, fallback_of text)
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6551,6 +8505,12 @@ COMMENT ON FUNCTION outbox_cdc_discards_of(text, uuid[]) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Lists the parked events of a slot that have "failed a task": Kafka, an SMT or a converter raised an error for the event,
+-- and that error caused the Kafka Connect task to fail. The column outbox_held.is_refused marks these events. The CDC relay
+-- calls this function to schedule automatic retries for some of them.
+--
+-- In the result, place is the event's sequence number in outbox_held, and aggregate_hash identifies its aggregate. attempts
+-- counts the event's failures since an operator last retried it.
 CREATE FUNCTION outbox_cdc_failed_events(slot text) RETURNS TABLE (place bigint, aggregate_hash bigint, reason text, attempts integer)
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
@@ -6567,6 +8527,9 @@ COMMENT ON FUNCTION outbox_cdc_failed_events(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Lists the aggregates that have events in outbox_held for a slot. An aggregate is identified by the hash of its type and
+-- ID. One call returns one page, which has up to max_rows hashes in ascending order, starting at least_hash. The CDC relay
+-- reads all pages to learn which aggregates' new events have to wait behind held events.
 CREATE FUNCTION outbox_cdc_held_aggregates(slot text, least_hash bigint, max_rows integer) RETURNS SETOF bigint
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6581,10 +8544,16 @@ COMMENT ON FUNCTION outbox_cdc_held_aggregates(text, bigint, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns those of the given aggregate hashes that have held events. The query is written so that the planner must use the
--- index outbox_held_aggregate, which is the only index that provides
--- the order of the ORDER BY. With plain equality conditions, the planner would scan the primary key instead if the
--- statistics show one large aggregate.
+-- Returns those of the given aggregates that have events in outbox_held for a slot. An aggregate is identified by the hash
+-- of its type and ID. The CDC relay calls this function to find out which new events have to wait behind held events.
+--
+-- The query is written so that the planner has to use the index outbox_held_aggregate, on (aggregate_hash, slot_name,
+-- place). Sorting is disabled, and only that index provides the order of the ORDER BY.
+--
+-- For the same purpose, the conditions on aggregate_hash and slot_name use BETWEEN and || '' instead of plain equalities.
+-- With plain equalities, the planner would know that both columns are constant, so the rows would only have to be ordered
+-- by place. The primary key (slot_name, place) provides that order too. The planner would then scan the primary key if the
+-- table's statistics show one large aggregate, which means an aggregate with many held events.
 CREATE FUNCTION outbox_cdc_held_among(slot text, hashes bigint[]) RETURNS SETOF bigint
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6604,12 +8573,24 @@ COMMENT ON FUNCTION outbox_cdc_held_among(text, bigint[]) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Starts a session, which is one run of the relay that holds events for this slot, identified by a UUID. The function also
--- prunes outbox_held_discards, which remembers discarded events in case the relay receives them again. The slot cannot send
--- a change before its restart_lsn again, but a spill may have stored that change in outbox_held, so the entries for such
--- changes are deleted only if the slot has no spilled events. The slot is read before outbox_held, because a spill commits
--- its rows before it advances the
--- slot.
+-- Starts a session of the CDC relay. A session is one connection of the relay to the slot, and is identified by a UUID.
+-- From this call on, outbox_cdc_hold lets only this session store events for the slot in outbox_held.
+--
+-- The function also prunes the table outbox_held_discards, whose entries are called "discards". An operator can discard an
+-- undelivered event, or correct its content. In both cases, the original event must not be published, but the slot can send
+-- ("repeat") it again. A discard records the ID and the LSN of the original, so that the relay recognizes and skips it.
+--
+-- The function deletes two kinds of discard:
+-- 1. Discards whose LSN is before the slot's restart_lsn. The slot cannot repeat those events. However, outboxctl spill may
+--    have moved such an event from the slot into outbox_held, and the relay then still needs the discard to skip the event.
+--    These discards are therefore deleted only if the slot has no spilled events. Spilled events are the rows of
+--    outbox_held that have a negative value in the column "place".
+-- 2. Discards whose LSN is beyond the end of the WAL. They were restored from another server's dump, and could wrongly
+--    match an event that this server writes later.
+--
+-- For the first kind, the function reads restart_lsn first and outbox_held second, because a spill may be running at the
+-- same time. A spill commits its rows before it advances the slot. So if the function sees the advanced restart_lsn, it
+-- also sees the spilled rows.
 CREATE FUNCTION outbox_cdc_held_begin(slot text, session uuid) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6636,6 +8617,15 @@ COMMENT ON FUNCTION outbox_cdc_held_begin(text, uuid) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Reports whether an operator has retried or discarded a held event of the slot since the CDC relay last called this
+-- function. Each such action increments the counter outbox_held_slots.operator_changes, and "known" is the value that the
+-- relay saw last. If the counter still has that value, the function returns no row.
+--
+-- If the counter has changed, the function returns its new value as "changes", and two lists of topics whose events have to
+-- wait. missing_topics are the topics that do not exist. parked_topics are the topics that are blocked by a parked event. A
+-- parked event normally blocks only its own aggregate, but it blocks its whole topic if its column holds_topic is true.
+-- That column is set after a repeated failure. Suppose that event A makes the Connect task fail, and is parked. Within ten
+-- minutes, while A is still parked, event B of the same topic also makes the task fail. holds_topic is then set for B.
 CREATE FUNCTION outbox_cdc_held_changes(slot text, known bigint, OUT changes bigint, OUT missing_topics text[], OUT parked_topics text[])
 RETURNS SETOF record
 LANGUAGE sql STABLE SECURITY DEFINER
@@ -6652,6 +8642,26 @@ COMMENT ON FUNCTION outbox_cdc_held_changes(text, bigint) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Records what happened when the CDC relay tried to send events from outbox_held. The four arrays have one element for each
+-- event. An event is identified by its place, which is its sequence number in outbox_held. The outcome is one of these:
+--
+-- - 'delivered': Kafka has acknowledged the event. The function deletes the event from outbox_held. If the event also has a
+--   retained row in the outbox table, the function marks that row as published.
+-- - 'refused': the event has caused the Kafka Connect task to fail. The function parks the event and sets is_refused.
+-- - Any other outcome, such as 'parked': the event has to stay in outbox_held. The function stores the outcome as the
+--   event's new state.
+--
+-- A parked event normally blocks only its own aggregate. If its column holds_topic is true, it blocks its whole topic. For
+-- the outcome 'refused', the function chooses the value of holds_topic as follows:
+--
+-- - If the event was already parked, the failed attempt was an automatic retry by the relay. holds_topic keeps its value.
+-- - If the event was not parked yet, holds_topic becomes true only if another parked event of the same topic was refused
+--   within the last ten minutes.
+--
+-- Marking a retained row as published runs the triggers of the row's table. The function is SECURITY DEFINER, so those
+-- triggers run with the privileges of the function's owner. The triggers of an arbitrary table must not get those
+-- privileges. The function therefore marks a row only if the table is a registered outbox, and the function's owner has the
+-- privileges of the table's owner.
 CREATE FUNCTION outbox_cdc_held_outcomes(slot text, places bigint[], outcomes text[], topics text[], reasons text[]) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6695,6 +8705,21 @@ COMMENT ON FUNCTION outbox_cdc_held_outcomes(text, bigint[], text[], text[], tex
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the next page of a slot's events in outbox_held, so that the CDC relay can send them. The column "place" is an
+-- event's sequence number. The page begins with the first event whose place is greater than the argument "after". is_last
+-- is true for the slot's last event.
+--
+-- The "content" of an event is its outbox row, which is returned in the arrays column_names, column_types and column_texts.
+-- The page has at most max_rows events, and ends earlier once the returned content has reached max_bytes.
+--
+-- The three arrays are NULL for an event that the relay must not send yet. There are two such cases:
+-- - The event is parked.
+-- - outbox_held still has an event of the same aggregate whose place lies before this page. That earlier event must be sent
+--   first.
+--
+-- The subquery "oldest" finds the first event of an aggregate. Its unusual conditions and its ORDER BY force the planner to
+-- use the index outbox_held_aggregate. With plain equalities, the planner could scan the primary key instead. The header of
+-- outbox_cdc_held_among has the details.
 CREATE FUNCTION outbox_cdc_held_page(slot text, after bigint, max_rows integer, max_bytes bigint)
 RETURNS TABLE (place bigint, is_last boolean, aggregate_hash bigint, topic text, state text, schema_name name, table_name name,
                column_names text[], column_types text[], column_texts text[])
@@ -6728,17 +8753,42 @@ COMMENT ON FUNCTION outbox_cdc_held_page(text, bigint, integer, bigint) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Stores events in outbox_held, where the column "place" gives their order. After a restart of the relay, the slot sends
--- events again that are already stored, and also earlier events that were still in flight to Kafka. To restore the order
--- of the slot, an event that is already stored is moved to a new place at the end.
+-- Appends the events that the CDC relay cannot send yet to outbox_held. "events" is a JSON array with one object for each
+-- event. Each event gets the next sequence number, which is called its "place". The function returns the last place that
+-- was assigned before this call.
 --
--- A fallback row has no LSN, and can be a duplicate of an event that came through the slot. The relay stores a fallback row
--- only while no event is in flight to Kafka, and does not receive it again. A stored fallback row, and the events of its
--- aggregate before it, therefore keep their places. An operator can discard an event after the relay has checked
--- outbox_held_discards for it. If the relay sets unless_discarded, such an event is not stored. Relays before 0.8.0 never
--- check for discards, and must be able to park the event again, so they do not set that field. Discarding a fallback row
--- deletes its flag, which is its row in outbox_fallback. A fallback row that has a flag despite a discard has been replayed
--- since, so it is stored.
+-- An event reaches the relay in one of two ways. A "streamed" event comes through the slot, and has an LSN. A fallback row
+-- is read from the outbox table, and has no LSN. The same event can arrive in both ways.
+--
+-- 1. The function reserves the places. "session" identifies the relay's current connection to the slot. The relay has
+--    registered that session with outbox_cdc_held_begin. The call fails if another session has since registered for the
+--    slot.
+-- 2. The function finds each event's outbox by the table name in the event. It uses default_outbox if that table has been
+--    renamed or dropped, or if the event is a logical decoding message that names no outbox.
+-- 3. If an event is already stored, the function moves it to its new place at the end, to keep the events in the order of
+--    the slot. Suppose that event A is still in flight to Kafka when the later event B is stored, and that the relay then
+--    restarts. The slot sends ("repeats") A and B again. If A has to be stored this time, it gets a place after B. Moving B
+--    to the end puts B behind A again.
+-- 4. The function inserts the events that are not stored yet, except those that an operator has discarded.
+--
+-- Step 3 has two exceptions:
+-- - A stored fallback row is never moved. The relay stores a fallback row only while no event is in flight to Kafka, and
+--   does not receive that row again, so there is no order to restore.
+-- - A streamed event is not moved if an earlier session has stored a fallback row of the same aggregate behind it. The
+--   fallback row keeps its place, so moving the streamed event would reverse the order of the two.
+--
+-- For step 4, the table outbox_held_discards lists the discarded events. The relay checks that table itself, but an
+-- operator can discard an event between that check and this call. The function therefore checks again, for each event whose
+-- field unless_discarded is true. Relays before 0.8.0 do not set that field. They never check for discards, and must be
+-- able to park a discarded event again.
+--
+-- An operator can also discard an event, and later ask to publish it after all, which is called a "replay". Step 4 must
+-- store the replayed event, although its ID is listed as discarded. For a streamed event, the function tells the original
+-- from the replay by the LSN. A fallback row has no LSN, so the function looks for the row's "flag" instead. The flag is
+-- the entry in outbox_fallback that marks a row of the outbox as a fallback row. A discard deletes the flag, and a replay
+-- creates a new one. For a fallback row that is listed as discarded, there are thus two cases:
+-- - The row has no flag. The relay must have read the row before the operator discarded it, so the event is not stored.
+-- - The row has a flag. The event has been replayed since the discard, so it is stored.
 CREATE FUNCTION outbox_cdc_hold(slot text, session uuid, events jsonb) RETURNS bigint
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6811,6 +8861,15 @@ COMMENT ON FUNCTION outbox_cdc_hold(text, uuid, jsonb) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns one parked event with its content, so that the CDC relay can retry the event automatically. at_place is the
+-- event's value in the column outbox_held.place, which is a sequence number. The result is empty if the event is not
+-- parked, or if an earlier event of its aggregate is still in outbox_held.
+--
+-- The result has the same columns as the result of outbox_cdc_held_page. The relay cannot use that function for the retry,
+-- because outbox_cdc_held_page omits the content of parked events.
+--
+-- The subquery finds the aggregate's first event in outbox_held. Its conditions and its ORDER BY force the planner to use
+-- the index outbox_held_aggregate. The header of outbox_cdc_held_among explains this technique.
 CREATE FUNCTION outbox_cdc_parked_event(slot text, at_place bigint)
 RETURNS TABLE (place bigint, is_last boolean, aggregate_hash bigint, topic text, state text, schema_name name, table_name name,
                column_names text[], column_types text[], column_texts text[])
@@ -6832,6 +8891,18 @@ COMMENT ON FUNCTION outbox_cdc_parked_event(text, bigint) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Finds the retried events in outbox_held. A retried event has caused the Kafka Connect task to fail (is_refused), and an
+-- operator has since released it to be sent again. An event's "place" is its sequence number in outbox_held. The function
+-- searches from first_place to last_place, inclusive, and returns the places of the retried events.
+--
+-- The CDC relay needs to know these events, because an SMT could drop one of them by mistake:
+-- 1. The event causes the task to fail. To diagnose the failure, the task may make a trial run, which passes the event
+--    through a second instance of each SMT.
+-- 2. During that trial run, an SMT that removes duplicates stores the event's ID.
+-- 3. When the relay sends the event again, that SMT finds the ID and drops the event.
+--
+-- The relay therefore calls this function before it sends held events. If an SMT then drops a retried event, the relay
+-- parks that event, so that it is not lost.
 CREATE FUNCTION outbox_cdc_retried(slot text, first_place bigint, last_place bigint) RETURNS SETOF bigint
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6847,6 +8918,22 @@ COMMENT ON FUNCTION outbox_cdc_retried(text, bigint, bigint) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Finds a standby that has not received the WAL up to "lsn", and returns the name of its physical slot. Returns NULL if
+-- there is no such standby.
+--
+-- The CDC relay and outboxctl spill call this function after they have moved events from the logical slot "slot" into a
+-- table. They may advance the logical slot only when the standbys have received the table's new rows. Otherwise, a
+-- standby's synchronized copy of the slot could move past the events before the rows arrive. If that standby were then
+-- promoted, it would have the events neither in the slot nor in the table.
+--
+-- The function therefore considers only the standbys that may keep a synchronized copy of the logical slot. It recognizes
+-- such a standby by either of these signs:
+--
+-- - The standby's physical slot is active and has a catalog_xmin. A standby reports a catalog_xmin only if it has logical
+--   slots.
+-- - The standby's physical slot is listed in pg_failover_slots.standby_slot_names or, if "slot" is a failover slot, in
+--   synchronized_standby_slots. A listed slot counts even if it is inactive or missing, because PostgreSQL itself also
+--   waits for such a slot.
 CREATE FUNCTION outbox_cdc_standby_behind(slot text, lsn pg_lsn) RETURNS name
 LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6867,10 +8954,18 @@ COMMENT ON FUNCTION outbox_cdc_standby_behind(text, pg_lsn) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Replaces columns of a parked event with the given values. A corrected event keeps its place in the order of outbox_held,
--- so the later events of its aggregate stay behind it. The
--- slot can send the original event again, so the original is recorded in outbox_held_discards to keep it from being
--- published.
+-- Replaces columns of a parked event with the values in the JSON object "corrections". Operators call it, directly or
+-- through outboxctl. The event stays parked until outbox_release is called.
+--
+-- If the CDC relay has parked the event, the function changes the event in outbox_held. The column "place" orders the
+-- events in that table. The event keeps its place, so the later events of its aggregate stay behind it. The slot can repeat
+-- the original, uncorrected event, for example after a restart of the relay. The function therefore adds an entry to
+-- outbox_held_discards, which makes the relay skip the original.
+--
+-- If the polling relay has parked the event, the event is not in outbox_held. It stays in the outbox table, and the table
+-- <outbox>_parked lists it as parked.
+--
+-- With either relay, the function changes the event's row in the outbox table, if that row exists and is unpublished.
 CREATE FUNCTION outbox_correct(event_id uuid, corrections jsonb, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -6925,12 +9020,27 @@ COMMENT ON FUNCTION outbox_correct(uuid, jsonb, regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Corrects a batch of undelivered events, and releases them to be sent. A corrected event keeps its place in the order of
--- outbox_held. It also keeps its aggregate_hash, so it stays in order with the events of its original aggregate. The slot
--- can send the original
--- event again, so the original is recorded in outbox_held_discards to keep it from being published. The conditions of the
--- first UPDATE, except for the one on event_id, are wrapped in IS TRUE. The planner can then use only the index on
--- event_id, whatever the statistics say.
+-- Corrects a batch of undelivered events, and releases them to be sent. outboxctl selects the events from the result of
+-- outbox_pending_events, and calls this function once for each batch. All calls share one transaction, and is_last is true
+-- in the last call.
+--
+-- The arrays have one element for each event. event_ids and lsns identify the events. The arrays whose names start with
+-- new_ hold the corrected values. In particular, new_types has the aggregate types, and new_ids has the aggregate IDs. A
+-- NULL element leaves that column of the event unchanged.
+--
+-- The function works in four steps:
+--
+-- 1. It corrects the events that are stored in outbox_held. The relay groups those events by the column aggregate_hash, and
+--    sends each group in the order of the column "place". The UPDATE changes neither column. An event therefore stays in
+--    order with the events of its original aggregate, even if its aggregate type or ID is corrected.
+-- 2. It adds an entry to outbox_held_discards for each event from step 1. The slot can deliver ("repeat") the original,
+--    uncorrected event again, for example after a restart of the relay. The entry makes the relay skip the original, so
+--    that the corrected event replaces it.
+-- 3. It corrects the events that are unpublished rows of the outbox table.
+-- 4. It calls outbox_resume_repaired. After the last batch, that function makes the relays pick up the corrected events.
+--
+-- The UPDATE of step 1 wraps all its conditions in IS TRUE, except the one on event_id. The planner cannot use an index for
+-- a wrapped condition, so it can choose only the index on event_id, whatever the statistics say.
 CREATE FUNCTION outbox_correct_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean,
   new_types text[], new_ids text[], new_event_types text[], new_payloads jsonb[], new_headers jsonb[]) RETURNS void
 LANGUAGE plpgsql VOLATILE
@@ -6972,11 +9082,20 @@ COMMENT ON FUNCTION outbox_correct_pending(regclass, uuid[], bigint[], boolean, 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Keeps a fallback row that an operator has discarded, or the original of a corrected fallback row, from being published.
--- It deletes the row's flag, which is the entry in outbox_fallback that tells the relay to publish the row. It also deletes
--- the copy of the same event that came through the slot: after a restart, the relay can have queued that copy behind the
--- fallback row in outbox_held. Such a copy is kept if an operator has corrected the copy itself. The caller has locked
--- outbox_held_slots, so that no relay stores another copy meanwhile.
+-- Keeps the relay from publishing the original of an event that an operator has discarded or corrected, if that event was a
+-- fallback row. After a correction, only the corrected version may be published. outbox_resolve_held and
+-- outbox_resume_repaired call this function.
+--
+-- The table outbox_held_discards lists the discarded and corrected events. For each one that was a fallback row, the
+-- function deletes the two things that could make the relay send the original:
+--
+-- 1. The row's entry in outbox_fallback. This entry is called a "flag", and tells the relay to publish the row.
+-- 2. A duplicate of the event in outbox_held. A fallback row can reach the relay twice: the relay reads the row from the
+--    outbox table, and the slot can also deliver the row's insert. After a restart, the relay may have read that insert,
+--    and queued it in outbox_held behind the fallback row. The function keeps such a duplicate only if an operator has
+--    corrected the duplicate itself. The comments below call the duplicate a "copy", but it is not a safety copy.
+--
+-- The caller has locked the slot's row in outbox_held_slots, so that no relay stores another duplicate meanwhile.
 CREATE FUNCTION outbox_delete_repeats(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -7003,6 +9122,17 @@ COMMENT ON FUNCTION outbox_delete_repeats(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Discards a batch of undelivered events. outboxctl selects the events from the result of outbox_pending_events, and passes
+-- all batches in one transaction. event_ids and lsns identify the events, and is_last is true for the last batch.
+--
+-- 1. The function deletes the events from outbox_held, where the CDC relay stores parked and held events. That table also
+--    stores spilled events. Those cannot be discarded, so the function leaves them there.
+-- 2. It records the deleted events in outbox_held_discards, so that the CDC relay omits them if the slot sends them again.
+-- 3. It marks the events' unpublished rows in the outbox table as published, and records their IDs in outbox_discarded.
+--    That record is for the command "outboxctl replay", which sends published rows again. The command omits the events in
+--    outbox_discarded, unless the operator names them by ID.
+-- 4. It calls outbox_resume_repaired. After the last batch, that function makes the relays notice the discarded events of
+--    all batches.
 CREATE FUNCTION outbox_discard_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -7036,8 +9166,14 @@ COMMENT ON FUNCTION outbox_discard_pending(regclass, uuid[], bigint[], boolean) 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the code and the message of the first problem with an outbox's held or spilled events: no connector sends
--- them, or their topic is denied, missing, held or unavailable.
+-- Returns the code and the message of the first problem with an outbox's held or spilled events, for the view
+-- outbox_status. Both are NULL if there is no problem. The problems are checked in this order:
+--
+-- 1. held_stranded: there are held or spilled events, but no connector sends them. Spilled events are the rows of
+--    outbox_held with a negative "place".
+-- 2. topic_denied or topic_missing: the connector may not write to the events' topic, or the topic does not exist.
+-- 3. topic_held: several events of a topic have failed, so all events of that topic wait behind a parked event.
+-- 4. topic_unavailable: a partition of the topic has no leader, or too few in-sync replicas.
 CREATE FUNCTION outbox_held_problem(outbox regclass, OUT code text, OUT message text)
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -7089,13 +9225,24 @@ COMMENT ON FUNCTION outbox_held_problem(regclass) IS 'Private: part of outbox_st
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Lists the events of an outbox that are held, or that the polling relay has yet to send. A held event is identified by its
--- ID together with its LSN. The column outbox_held.place, which orders the held events, cannot identify an event, because
--- it changes when the slot sends the event again.
+-- Lists the undelivered events of an outbox in order, without their payloads and headers. outboxctl calls this function to
+-- show events, and to select the events to correct or discard. The list has two parts.
 --
--- Unpublished rows are listed only if they are parked or the outbox is polled, because under CDC an unpublished row may
--- already have been sent. If outbox_correct has changed a parked row's aggregate type, the stored reason refers to the old
--- type, so the reason is shown as "corrected".
+-- The first part is the events in outbox_held, where the CDC relay keeps the events that it cannot send yet. Each of these
+-- events has a sequence number in the column "place", but that number is not stable. When the slot sends ("repeats") an
+-- event again after a restart of the relay, the event gets a new number. The list therefore identifies an event by its ID
+-- together with its LSN. A fallback row has no LSN, so its LSN is returned as 0.
+--
+-- The second part is the rows of the outbox table that the polling relay has yet to send. Their LSN is returned as -1. A
+-- row whose published_at is NULL does not always belong in this part, because a CDC relay may already have sent the row.
+-- The function therefore lists such a row only in these cases:
+-- - The row is parked.
+-- - The registry says that the outbox's relay is "polling".
+-- - The registry says that the relay is "unknown", and the polling relay's table of parked events has any row, which
+--   suggests that the outbox is polled.
+--
+-- An operator can change the aggregate type of a parked row with outbox_correct. The stored reason for parking then refers
+-- to the old type, so the second part shows "corrected" in place of that reason.
 CREATE FUNCTION outbox_pending_events(outbox regclass)
 RETURNS TABLE (event_id uuid, lsn bigint, state text, reason text, aggregate_hash bigint, aggregate_type text, topic text)
 LANGUAGE plpgsql STABLE SECURITY DEFINER
@@ -7132,14 +9279,24 @@ COMMENT ON FUNCTION outbox_pending_events(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Discards held events or releases them for a retry, and returns their IDs. It records a discard in outbox_held_discards,
--- so that the relay omits the event if the slot redelivers it. If event_ids is NULL, a release applies to all parked
--- events, but not to the events that wait for a missing or denied topic. Those have to be named by their IDs.
+-- Discards events in outbox_held, or releases them for a retry, and returns their IDs. outbox_discard and outbox_release
+-- call it. It applies to parked events, and to events that wait because their topic does not exist or Kafka denies access
+-- to that topic. An operator may have corrected an event with outbox_correct before releasing it. The relay must then send
+-- only the corrected version, and never the original.
 --
--- It first increments the counter outbox_held_slots.operator_changes, which makes the relay read all its held events again.
--- That update comes first so
--- that the tables are locked in the same order as in outbox_cdc_hold. The safety copies of the resolved events are deleted,
--- because recovery would restore a discarded event, or the original of a corrected event, from its copy.
+-- The function takes these steps:
+--
+-- 1. It increments the counter outbox_held_slots.operator_changes. When the CDC relay sees the new number, it reads all its
+--    held events again. This update comes first so that the tables are locked in the same order as in outbox_cdc_hold, the
+--    function with which the relay stores events.
+-- 2. If "discard" is true, it deletes the events. It records them in outbox_held_discards, so that the relay omits them if
+--    the slot redelivers them.
+-- 3. If "discard" is false, it releases the events by changing their state to 'queued'. If event_ids is NULL, it releases
+--    all parked events. An event that waits for its topic is released only if event_ids names it.
+-- 4. It calls outbox_delete_repeats. The relay may have read a discarded or corrected event from a fallback row, and that
+--    row could still be waiting to be sent. outbox_delete_repeats keeps the relay from sending the row.
+-- 5. It deletes the events' safety copies. Recovery after the loss of the slot would otherwise restore a discarded event,
+--    or the original of a corrected event, from its copy.
 CREATE FUNCTION outbox_resolve_held(outbox regclass, event_ids uuid[], discard boolean) RETURNS uuid[]
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -7180,10 +9337,26 @@ COMMENT ON FUNCTION outbox_resolve_held(regclass, uuid[], boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Finishes a batch of corrected or discarded events by deleting their safety copies, from which recovery would otherwise
--- restore the discarded or uncorrected events. After the last batch, it also makes the CDC relay read its held events
--- again, and releases the changed events that the polling relay has parked. These two steps take locks that block the
--- relays, which is why they are left to the last batch.
+-- Makes the relays pick up the events that an operator has corrected or discarded. outboxctl passes such events in batches
+-- to outbox_correct_pending or outbox_discard_pending, and both call this function at the end of each batch. is_last is
+-- true for the last batch.
+--
+-- For every batch, the function deletes the safety copies of the events in event_ids. Recovery after the loss of the slot
+-- would otherwise restore a discarded event, or the original of a corrected event, from its copy.
+--
+-- Two more steps take locks that block the relays, so they run only after the last batch:
+--
+-- 1. For the CDC relay, the function increments the counter outbox_held_slots.operator_changes. When the relay sees the new
+--    number, it reads its held events again. The function also calls outbox_delete_repeats. If a corrected or discarded
+--    event was a fallback row, that call keeps the relay from sending the original version of the event.
+-- 2. The polling relay lists its parked events in the table <outbox>_parked. The function deletes the entries of the
+--    corrected and discarded events, so that those events are not parked any more. This cannot be done batch by batch.
+--    Until this transaction commits, the relay sees the events unchanged, so it may park an event whose batch has already
+--    run. The function therefore locks <outbox>_parked, and then deletes the entries for all batches.
+--
+-- Step 2 has to find the changed rows of all batches. It recognizes them by their xmin, which equals the ID of the current
+-- transaction. All batches must therefore share one transaction. They must not use savepoints either, because a row that is
+-- changed after a savepoint gets the ID of a subtransaction as its xmin.
 CREATE FUNCTION outbox_resume_repaired(outbox regclass, event_ids uuid[], is_last boolean) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -7213,9 +9386,15 @@ COMMENT ON FUNCTION outbox_resume_repaired(regclass, uuid[], boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the outbox's baseline: the value of the column "position" above which every row was written after the slot
--- existed, so that the slot has seen it. The result is NULL if no baseline is recorded, or if the recorded baseline belongs
--- to another server, slot, publication or number of shards.
+-- Returns the outbox's baseline, which is a value of the column "position". Every row with a position above the baseline
+-- was written after the slot was created, so the slot has seen that row. A row at or below the baseline may be older than
+-- the slot, so the slot may have missed it.
+--
+-- outbox_mark_published therefore marks only rows above the baseline as published. Other callers, such as outbox_resend,
+-- use the baseline to find the rows that the slot may have missed.
+--
+-- The result is NULL if no baseline is recorded, or if the recorded baseline belongs to another server, slot, publication
+-- or number of shards.
 CREATE FUNCTION outbox_baseline(outbox regclass, slot name, publication name, shards integer) RETURNS bigint
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp
@@ -7233,11 +9412,19 @@ COMMENT ON FUNCTION outbox_baseline(regclass, name, name, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Deletes old published rows, except those that a running replay has yet to publish again. It also accepts an adopted
--- table, which is an
--- application's own table whose inserts a trigger forwards to an outbox. The function checks that the cutoff is in the
--- past, instead of checking that "keep" is positive: '1 month -29 days' is positive, but can give a cutoff in the future.
--- The DELETE repeats its conditions, because two partitions can each have a row with the same id.
+-- Deletes up to "batch" rows that were published more than "keep" ago, and returns their number. Housekeeping jobs call
+-- this function. The argument "outbox" can also be an adopted table. That is an application's own table, from which a
+-- trigger forwards each new row to an outbox.
+--
+-- An operator can start a replay, which publishes stored events again. The function does not delete the rows that a running
+-- replay has yet to publish.
+--
+-- The function checks that the cutoff, now() - keep, is not in the future. It would not be enough to check that "keep"
+-- itself is positive. PostgreSQL considers '1 month -29 days' positive, because it counts a month as 30 days. But if the
+-- month that is subtracted is a February of 28 days, the cutoff is tomorrow.
+--
+-- The DELETE selects its rows by id, but also repeats the conditions of its subquery. The id alone is not enough: in a
+-- partitioned outbox, two partitions can each have a row with the same id, and perhaps only one of those rows has expired.
 CREATE FUNCTION outbox_cleanup(
   keep interval, batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox'
 ) RETURNS integer
@@ -7284,10 +9471,14 @@ COMMENT ON FUNCTION outbox_cleanup(interval, integer, regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the LSN that the slots of all shards have confirmed. It is NULL if a slot has skipped changes, or if a shard
--- has no slot. If a shard has no slot, the LSN of the remaining shards would be misleading: the missing shard may be behind
--- them, so
--- its rows up to that LSN may not have been published.
+-- Returns the LSN that the slots of all shards have confirmed, which is the lowest of their values of confirmed_flush_lsn.
+-- "slot" is the name from which the shards' slot names are derived. outbox_mark_published and outbox_change_shards use the
+-- result to find out how far the relays have published.
+--
+-- The result is NULL in two cases, in which the confirmed LSNs do not prove that the earlier events were published:
+--
+-- - A slot has skipped changes, because something other than the relay has advanced or recreated the slot.
+-- - A shard has no slot. That shard may have published less than the other shards have confirmed.
 CREATE FUNCTION outbox_confirmed(slot name, shards integer) RETURNS pg_lsn
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -7302,11 +9493,21 @@ COMMENT ON FUNCTION outbox_confirmed(name, integer) IS 'Part of outbox_mark_publ
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Discards an outbox's baseline, the position above which the slot is assumed to have seen every row, if that assumption no
--- longer holds. This happens in two cases. In the first, there are fallback rows above the baseline and no relay has
--- registered, which is the case if Debezium's PostgresConnector reads the slot. That connector does not publish fallback
--- rows, and these rows are the only sign that its slot was recreated. In the second case, a table that already had rows
--- above the baseline was attached as a partition. No slot has seen those rows.
+-- Deletes an outbox's entry in outbox_marks if that entry is stale, and returns whether it did so.
+--
+-- The entry contains the "baseline", which is a value of the outbox's column "position". outbox_mark_published and
+-- outbox_resend assume that every outbox row with a higher position has reached the slot. If that assumption is wrong, the
+-- entry is stale: a row that the relay never received could be marked as published, or left out of a resend. Both functions
+-- therefore call this function first. It detects two cases:
+--
+-- 1. There are fallback rows above the baseline, and no relay has registered for the outbox. This happens if Debezium's
+--    PostgresConnector reads the slot, because that connector does not register. Suppose that its slot is lost and then
+--    recreated. The events that were written while the slot was lost are fallback rows, which PostgresConnector does not
+--    publish. These rows are the only sign that the slot was recreated.
+-- 2. A table was attached to the outbox as a partition, and already had unpublished rows above the baseline. Those rows
+--    were not inserted into the outbox, so they have not reached any slot. Attaching the table created its row in
+--    pg_inherits. The function therefore looks for outbox rows whose xmin is at least as old as the xmin of that catalog
+--    row.
 CREATE FUNCTION outbox_discard_stale_marks(outbox regclass) RETURNS boolean
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -7339,9 +9540,10 @@ COMMENT ON FUNCTION outbox_discard_stale_marks(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns a value of the outbox's column "position" that no unpublished row exceeds. This is the greater of the last value
--- of the column's sequence and the highest unpublished position. The sequence alone is not enough, because rows that were
--- loaded with explicit positions can lie above it.
+-- Returns a value of the outbox's column "position" that no unpublished row exceeds. outbox_start_marks and outbox_resend
+-- call it. The result is the greater of two numbers: the last value of the column's sequence, and the highest position of
+-- an unpublished row. The sequence alone is not enough, because rows that were loaded with explicit positions can lie above
+-- it.
 CREATE FUNCTION outbox_highest_position(outbox regclass) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -7360,8 +9562,9 @@ COMMENT ON FUNCTION outbox_highest_position(regclass) IS 'Private: a position th
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the last position that the outbox's sequence has handed out. It does not use max(position), because rows that
--- are not committed yet have positions too.
+-- Returns the last value that the sequence of the outbox's column "position" has handed out. Housekeeping, recovery and the
+-- CDC relay's checks use it to find out how far writers have got. The function does not use max(position), because that
+-- would miss the positions of rows that are not committed yet.
 CREATE FUNCTION outbox_last_position(outbox regclass) RETURNS bigint
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, outbox_home, pg_temp
@@ -7381,6 +9584,18 @@ COMMENT ON FUNCTION outbox_last_position(regclass) IS 'Part of outbox_mark_publi
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Sets published_at of the retained rows that the CDC relay has published, and returns their number. This is called
+-- marking. Housekeeping jobs call this function regularly, because outbox_cleanup deletes only marked rows.
+--
+-- Marking a row takes two calls. Each call records up to "batch" unmarked rows in the table outbox_marks. A later call
+-- marks those rows once the slot shows that they have been published. outbox_mark_rows, below, does that work.
+--
+-- Nothing is marked in these cases:
+-- - The outbox is polled. The polling relay marks its rows itself.
+-- - The outbox's entry in outbox_marks is stale, so that rows could be marked although they have never reached the slot.
+--   outbox_discard_stale_marks detects this case, and deletes the entry.
+-- - The relay has not yet shown that it still receives the outbox's inserts. outbox_marks_await_read, below, detects this
+--   case.
 CREATE FUNCTION outbox_mark_published(
   batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox',
   slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL) RETURNS integer
@@ -7405,10 +9620,13 @@ $function$;
 COMMENT ON FUNCTION outbox_mark_published(integer, regclass, name, name, integer) IS
   'Sets published_at of the retained rows that the previous call recorded, if the slot has confirmed them, and records up to `batch` more. Returns how many it marked, and logs a warning if it cannot mark. It does nothing for a polled outbox. Slot, publication and shards default to the registered ones.';
 
--- Returns whether marking has to wait, because the relay has not yet read a row or a probe of this outbox that is newer
--- than the rows to be marked. It returns false on a standby, so that outbox_mark_published goes on to its first write. That
--- write fails with the error for
--- a read-only transaction, by which schedulers recognize a standby.
+-- Returns whether outbox_mark_published has to wait before it marks the rows that its previous call recorded. Marking has
+-- to wait until the CDC relay has read a row or probe of this outbox that is newer than the recorded rows. Such a read
+-- shows that the outbox's inserts still arrive through the slot.
+--
+-- On a standby, this function returns false, so that outbox_mark_published goes on to its first write. That write fails
+-- with the error for a read-only transaction. The failure is intended, because job schedulers recognize a standby by that
+-- error.
 CREATE FUNCTION outbox_marks_await_read(outbox regclass) RETURNS boolean
 LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -7427,17 +9645,33 @@ $function$;
 COMMENT ON FUNCTION outbox_marks_await_read(regclass) IS
   'Private: whether OutboxCdcSource has yet to read a row or probe that is newer than the rows waiting to be marked.';
 
--- Marks rows as published, and returns their number. It marks the rows that the previous call recorded, and records the
--- next batch. It
--- needs two
--- phases, because no row says when it was committed. One call records the visible rows, and then reads the end of the WAL,
--- so the commits of all these rows lie before that LSN. A later call marks the rows once the slot has confirmed that LSN.
--- See
--- docs/development/rationale.md#why-does-outbox_mark_published-need-two-calls.
+-- Marks rows as published for outbox_mark_published, and returns their number. A row can be marked once the slot has
+-- confirmed the LSN of the row's commit, but a row does not record that LSN. Marking a row therefore takes two calls. The
+-- first call stores a "note", which consists of the visible rows and of the LSN at the end of the WAL. The LSN is read
+-- after the rows, so all these rows have committed before it. A later call marks the noted rows once the slot has confirmed
+-- the noted LSN. See docs/development/rationale.md#why-does-outbox_mark_published-need-two-calls.
 --
--- A recorded LSN beyond the current end of the WAL comes from another server or timeline, and is ignored. Held events must
--- not be marked. outbox_held is read only after the slot's position, because the relay stores a held event there before it
--- lets the slot advance past the event.
+-- Rows that were committed before the slot was created have never reached the slot, and must not be marked. The "baseline"
+-- excludes them. It is a value of the outbox's column "position", chosen so that every row with a higher value has reached
+-- the slot. The function notes only rows above the baseline. The outbox's row in outbox_marks stores both the note and the
+-- baseline.
+--
+-- The function takes these steps:
+--
+-- 1. If the slot or the publication cannot deliver events, the function deletes the note and the baseline, logs a warning
+--    and returns 0.
+-- 2. If no baseline is stored for this server, slot, publication and number of shards, the function stores one and returns
+--    0.
+-- 3. It locks the outbox's row in outbox_marks. If a concurrent call has that lock, the function returns 0 and leaves the
+--    work to that call.
+-- 4. It checks the noted LSN. An LSN beyond the current end of the WAL comes from another server or timeline ("another
+--    history"), so the function ignores the note and continues with step 6. For any other note, the function returns 0
+--    unless the slot has confirmed the noted LSN.
+-- 5. It marks the noted rows, except those whose events are in outbox_held, because those events have not been published.
+--    The relay stores an event in outbox_held before it lets the slot advance past the event. The function reads
+--    outbox_held only after step 4 has read the slot's confirmed LSN, so it sees every held event that the slot has passed.
+-- 6. It notes the next batch of unpublished rows above the baseline. It reads the end of the WAL in a separate, later
+--    statement, so that the LSN is read after the snapshot in which those rows were visible.
 CREATE FUNCTION outbox_mark_rows(batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', shards integer DEFAULT 1)
 RETURNS integer
 LANGUAGE plpgsql
@@ -7523,10 +9757,20 @@ COMMENT ON FUNCTION outbox_mark_rows(integer, regclass, name, name, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records a new baseline for an outbox, which is the position above which the slot has seen every row. It also clears the
--- list of rows that outbox_mark_published was about to mark. The position is read
--- after the caller has seen the slot, so a row with a higher position is committed after the slot was created. If the
--- publication has been dropped since the caller checked it, the function records no baseline, and deletes the earlier
+-- Records a new baseline for an outbox in outbox_marks. The baseline is a value of the outbox's column "position", chosen
+-- so that every row with a higher position reaches the slot. The callers of this function include outbox_mark_published,
+-- outbox_resend and the registration of the CDC relay.
+--
+-- A slot never delivers the rows that were committed before the slot was created, so outbox_mark_published must not mark
+-- those rows as published. It therefore marks only rows above the baseline.
+--
+-- The caller must already have checked that the slot and the publication exist. This function then takes the outbox's
+-- highest position as the baseline. Any row with a higher position commits later, and thus after the slot was created.
+--
+-- Each call of outbox_mark_published stores in outbox_marks a list of rows that a later call is to mark. This function
+-- clears that list.
+--
+-- If the publication has been dropped since the caller's check, this function records no baseline, and deletes the earlier
 -- baseline.
 CREATE FUNCTION outbox_start_marks(outbox regclass, slot name, publication name, shards integer) RETURNS void
 LANGUAGE sql
@@ -7549,14 +9793,35 @@ COMMENT ON FUNCTION outbox_start_marks(regclass, name, name, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Gives the installation's tables to the owner of its functions, and guards against an outdated script. The script
--- admin/1_roles.sql of the first release would change the owner of only some tables, so it must not succeed on
--- this schema. That script grants privileges on every routine named outbox_emit as if it were a function. To make the
--- script fail, this function creates an empty procedure with that name, unless the outbox already belongs to the shared
--- role outbox_owner.
+-- Makes the owner of an installation's functions the owner of its tables too, and guards against an outdated version of
+-- admin/1_roles.sql. That script creates the roles and assigns the owner. An installation is a schema in which the outbox
+-- migrations ran. The installation script and outbox_report_grants call this function.
 --
--- The procedure's body has the text "-- Made by outbox_create" in its second line. With that text, outbox_regenerate
--- accepts the procedure as ours. In the first line, the text would mark the procedure as a write function.
+-- An installation belongs either to the shared role outbox_owner, which several installations on a server can use, or to a
+-- role of its own, such as outbox_owner_shop. An outdated admin/1_roles.sql gives all functions to the shared role, but
+-- only the tables that existed in the script's release. If the remaining tables keep another owner, writes fail. This
+-- function prevents that in two steps.
+--
+-- Step 1 gives each table that the migrations have created to the owner of the functions. It skips any change for which the
+-- current role lacks the privileges. One case is treated differently. If the functions belong to the shared role but a
+-- table belongs to an installation's own role, an outdated script has tried to give that installation to the shared role.
+-- This function then stops and returns the table's owner, so that the caller can raise an error. In every other case the
+-- result is NULL.
+--
+-- Step 2 guards against the first release's admin/1_roles.sql. That script calls none of our functions, so it never
+-- triggers step 1, and has to be made to fail instead. The script runs GRANT EXECUTE ON FUNCTION for every routine named
+-- outbox_emit, and that statement fails for a procedure. Step 2 therefore creates the "blocker", an empty procedure named
+-- outbox_emit without arguments. If the outbox already belongs to the shared role, the script would change no owner, so
+-- step 2 drops the blocker instead. If the user has created a routine with the blocker's name and signature, step 2 does
+-- nothing.
+--
+-- A routine named outbox_emit can thus be a generated write function, the blocker, or a routine of the user's. Our code
+-- tells them apart by a line in their bodies that begins with "-- Made by outbox_create":
+-- - In a generated write function, that line is the first line.
+-- - A routine of the user's lacks the line. outbox_regenerate, which generates the write functions, fails if it finds such
+--   a routine.
+-- - In the blocker, that line is the second line. The blocker has the line so that outbox_regenerate does not fail. The
+--   line must not come first, or the blocker would be mistaken for a write function.
 CREATE FUNCTION outbox_align_owners() RETURNS regrole
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -7613,9 +9878,12 @@ COMMENT ON FUNCTION outbox_align_owners() IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Grants SELECT on a new table to the roles that back up the installation. Default privileges cannot do this, because a
--- table is created by an
--- administrator and only then given to its owner.
+-- Grants SELECT on a new table and its sequences to the roles that back up the installation, so that their pg_dump keeps
+-- working. Migrations call this function, as do the functions that create an outbox, a partition or a table of parked
+-- events.
+--
+-- ALTER DEFAULT PRIVILEGES for the installation's owner would not achieve this. A role's default privileges apply only to
+-- the tables that this role creates. But an administrator creates our tables, and only then transfers them to their owner.
 CREATE FUNCTION outbox_allow_dump(new_table regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -7637,9 +9905,15 @@ $function$;
 COMMENT ON FUNCTION outbox_allow_dump(regclass) IS
   'Private: lets the roles that can dump the installation read a new table and its sequences.';
 
--- Finds the roles that back up the installation. A role counts if it can read outbox, outbox_copies and outbox_separator.
--- These three objects are enough to decide: a role that can read outbox_copies already sees the payloads of every outbox,
--- and only a dump has a reason to read the sequence outbox_separator.
+-- Returns the roles that back up the installation. outbox_allow_dump and outbox_report_grants call this function. A role is
+-- returned if it has been granted SELECT on all three of these objects: the table outbox, the table outbox_copies and the
+-- sequence outbox_separator. PUBLIC and the owner are never returned.
+--
+-- There are two reasons why these grants are a sufficient test:
+--
+-- - The value of outbox_separator has no meaning, so only a dump has a reason to read that sequence.
+-- - The safety copies in outbox_copies contain the payloads of every outbox. So if a role may read outbox_copies,
+--   outbox_allow_dump can safely let that role read a new outbox too.
 CREATE FUNCTION outbox_dump_roles() RETURNS SETOF regrole
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -7657,9 +9931,16 @@ COMMENT ON FUNCTION outbox_dump_roles() IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Calls the function alter_one for each outbox, and retries for up to a minute if an outbox is locked. Each attempt covers
--- all outboxes, so that a failed attempt releases the locks on all of them. Outboxes of other owners are skipped. They are
--- altered when outbox_regenerate is next called for them.
+-- Calls the function alter_one for each registered outbox, with the outbox table as its argument. Migrations use
+-- outbox_alter_each to change all outboxes. For example, they pass outbox_regenerate as alter_one, to generate the write
+-- functions again.
+--
+-- If an outbox is locked, outbox_alter_each retries for up to a minute. Each attempt covers all outboxes in one
+-- subtransaction, so that a failed attempt releases the locks on all of them.
+--
+-- An outbox is skipped if the current role lacks the privileges of the outbox's owner. If alter_one is outbox_regenerate,
+-- or a function that outbox_regenerate calls, a skipped outbox still receives the change later. That happens at the next
+-- call of outbox_regenerate for that outbox.
 CREATE FUNCTION outbox_alter_each(alter_one regprocedure) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -7695,9 +9976,18 @@ COMMENT ON FUNCTION outbox_alter_each(regprocedure) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Lists who has privileges on the objects of one outbox, and on the objects that all outboxes share. It omits the grants
--- that are expected: those on outbox_check_event, which the table's constraint calls for every role that changes a row, and
--- those that let the owner of a partitioned table use the trigger function from outbox_adopt.
+-- Lists who has privileges on the objects of one outbox, and on the objects that all outboxes share. The objects of one
+-- outbox are its table, sequence, partitions, table of parked events and write functions. admin/1_roles.sql uses the list
+-- to revoke privileges, and outbox_report_grants uses it to warn about them.
+--
+-- Each row has the kind of object (TABLE or ROUTINE), the object's name, and the grantee, which is 0 for PUBLIC. The list
+-- omits each object's owner, and two kinds of expected grants:
+--
+-- - Grants on outbox_check_event. A CHECK constraint of the outbox table calls that function, so every role that inserts or
+--   changes a row must be able to execute it.
+-- - Grants on a trigger function outbox_forward_* to the owner of an adopted table. outbox_adopt generates that function to
+--   forward the table's new rows to an outbox. If the table is partitioned, its owner needs this grant whenever it creates
+--   a partition, which gets the trigger too.
 CREATE FUNCTION outbox_grants(outbox regclass, OUT kind text, OUT name text, OUT grantee oid) RETURNS SETOF record
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -7732,9 +10022,16 @@ COMMENT ON FUNCTION outbox_grants(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Lists the objects that the outbox migrations have created. scripts/migration generates the list. The list is kept in a
--- function instead of a table, because tests truncate tables and a dump can omit their rows.
--- A signature is the argument types of a routine, or the columns of a table or view.
+-- Lists the tables, views and routines that the outbox migrations have created, and looks up each of them in the catalog.
+-- Migrations, admin/1_roles.sql and outboxctl use the result to tell our objects from the user's objects in the same
+-- schema.
+--
+-- scripts/migration generates the list in the body. The list is kept in a function instead of a table, because tests
+-- truncate tables and a dump can omit their rows. Each entry has a signature, which is the argument types of a routine, or
+-- the columns of a table or view. An object counts as ours only if it has both the name and the signature. The result
+-- columns relation and routine identify that object, and are NULL if it is missing.
+--
+-- The result also includes the trigger functions outbox_forward_*, which outbox_adopt generates for adopted tables.
 CREATE FUNCTION outbox_installed_objects()
 RETURNS TABLE (kind text, name name, arguments text, relation regclass, routine regprocedure)
 LANGUAGE sql STABLE
@@ -8108,8 +10405,9 @@ COMMENT ON FUNCTION outbox_installed_objects() IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the schema's version number, which scripts/migration sets in the body. Roles that may not call this function read
--- the number from its source text in pg_proc, so the SELECT line must keep its form.
+-- Returns the schema's version, which is the number of its last outbox migration. scripts/migration writes that number into
+-- the body. Our tools also read the number from the function's source text in pg_proc, because their role may lack the
+-- privilege to call the function. The line with the number, including its comment, must therefore keep its form.
 CREATE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -8121,6 +10419,9 @@ COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the las
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns whether the current role has the privileges of the owner of an outbox table. The functions that work on an outbox
+-- call this function, and skip or refuse a table that belongs to another owner. If the caller is a SECURITY DEFINER
+-- function, the current role is the owner of that calling function.
 CREATE FUNCTION outbox_is_owned(outbox regclass) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -8133,13 +10434,20 @@ COMMENT ON FUNCTION outbox_is_owned(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Stops vacuum from truncating a table, its TOAST table, its partitions and its table of parked events. Truncation takes
--- an exclusive lock, and to replay that lock, a standby cancels queries such as those of pg_dump. If a table already has
--- the option vacuum_truncate, its value is kept. A TOAST table inherits the autovacuum settings of its table only while it
--- has no options of its own, so the function also copies those settings when it gives the TOAST table its first option.
+-- Stops vacuum from truncating the empty pages at the end of the table "kept". Truncation takes an exclusive lock on the
+-- table. A standby has to take the same lock when it applies the WAL. To get the lock, the standby cancels the queries that
+-- use the table, such as those of pg_dump. The installation script and migrations call this function, as do the functions
+-- that create a partition or a table of parked events.
 --
--- The lock that this function takes blocks neither readers nor writers. The lock_timeout is long enough for PostgreSQL to
--- cancel an autovacuum that is in the way.
+-- The function sets vacuum_truncate = off on the table, its partitions, its table of parked events, and their TOAST tables.
+-- If one of those tables already has the option vacuum_truncate, its value is kept.
+--
+-- A TOAST table inherits the autovacuum settings of its main table only while the TOAST table has no options of its own.
+-- When the function gives a TOAST table its first option, it therefore also copies those settings to the TOAST table.
+--
+-- Setting these options takes a lock that blocks neither readers nor writers, but that conflicts with an autovacuum of the
+-- table. PostgreSQL cancels an autovacuum that has blocked a lock request for deadlock_timeout (1 second by default). The
+-- function's lock_timeout is long enough to wait for that.
 CREATE FUNCTION outbox_keep_pages(kept regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -8173,6 +10481,11 @@ COMMENT ON FUNCTION outbox_keep_pages(regclass) IS 'Private: sets vacuum_truncat
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Raises an error unless the table is a registered outbox and the current role has the privileges of the table's owner.
+--
+-- outbox_pending_events and outbox_discard_pending call it first. They take a table as an argument, and run as SECURITY
+-- DEFINER with the privileges of the installation's owner. Without this check, a caller could pass a table of its own, and
+-- that table's triggers would run with those privileges.
 CREATE FUNCTION outbox_need_owned(outbox regclass) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -8192,10 +10505,16 @@ COMMENT ON FUNCTION outbox_need_owned(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the names of the installed objects. The function exists because the tools of earlier releases read the array
--- literal in its body. Everything else uses outbox_installed_objects, because a name does not prove that
--- an object is ours. Do not add names here: privileges.sql and outbox_secure_objects add new names by replacing this
--- function in the database.
+-- Returns the names of the tables, views and routines that the migrations have created. The function has to stay, because
+-- the tools of earlier releases read these names from the array literal in its body. The class PostgresAdmin also reads
+-- that literal.
+--
+-- To identify the objects of Outbox Connect, use outbox_installed_objects instead. A name alone is not enough, because a
+-- user's object can have the same name as one of ours. outbox_installed_objects therefore also compares argument types and
+-- columns.
+--
+-- Do not add the names of new objects to this file. They are added when a migration runs: the script privileges.sql and the
+-- function outbox_secure_objects replace the installed function with a version that has a longer list.
 CREATE FUNCTION outbox_object_names() RETURNS name[]
 LANGUAGE sql STABLE
 AS $function$
@@ -8268,12 +10587,27 @@ COMMENT ON FUNCTION outbox_object_names() IS 'Private: the tables, views and rou
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Warns about unexpected privileges, but does not revoke them, because a service may depend on such a grant.
+-- Warns about unexpected privileges on the objects of an outbox. It does not revoke the privileges, because a service may
+-- depend on them. It is called by outbox_create, by outboxctl doctor, and at the end of admin/1_roles.sql, the script that
+-- creates the roles and assigns the owner.
 --
--- It also calls outbox_align_owners. Earlier releases of admin/1_roles.sql end by calling this function, but change the
--- owner only of the tables that existed in their release. outbox_align_owners gives the remaining tables to the same owner.
--- That call is skipped if the transaction has written nothing,
--- because such a caller only wants the report.
+-- The function also repairs or rejects what an outdated admin/1_roles.sql has done. An "installation" is a schema in which
+-- the outbox migrations ran. It belongs either to the shared role outbox_owner, or to a role of its own, such as
+-- outbox_owner_shop. An outdated script gives all functions to the shared role, but only the tables that existed in the
+-- script's release.
+--
+-- The function takes these steps:
+--
+-- 1. It calls outbox_align_owners, which gives the remaining tables to the owner of the functions. This step is skipped if
+--    the transaction has written nothing. The caller then cannot have changed an owner, and only wants the warnings.
+-- 2. It raises an error if an outdated script has tried to give the shared role an installation that has its own role. In
+--    that case, outbox_align_owners has returned the installation's own role, which is kept in the variable "displaced".
+-- 3. It finds the roles that back the database up. The candidates come from outbox_dump_roles, which lists the roles that
+--    have been granted the privileges to dump the installation. A candidate is a backup role if it owns the database, or if
+--    it can read all tables apart from those of the system and of extensions. A backup has to read everything, so the
+--    SELECT privileges of a backup role are not reported. Its other privileges are reported.
+-- 4. It raises one warning for each grantee that has privileges to report, except for the roles that admin/1_roles.sql
+--    creates. The warning's hint has the REVOKE commands.
 CREATE FUNCTION outbox_report_grants(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -8331,6 +10665,12 @@ COMMENT ON FUNCTION outbox_report_grants(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the name of the role that admin/1_roles.sql creates for a purpose, such as "writer" or "relay". Our functions and
+-- tools use the name to grant and check privileges.
+--
+-- The name is normally outbox_<purpose>. An installation can also have its own roles, whose names end with a suffix, as in
+-- outbox_writer_shop. The function takes the suffix from the name of the owner of the table outbox, such as
+-- outbox_owner_shop. It uses the suffix only if a relay role with the same suffix exists.
 CREATE FUNCTION outbox_role(purpose text) RETURNS name
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -8345,10 +10685,17 @@ COMMENT ON FUNCTION outbox_role(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Sets the owner of the named objects, and revokes their public privileges. It finds the objects by name alone, so it could
--- also match a user's object. That is safe only for the trigger functions that outbox_adopt generates, whose names are
--- random. New migrations use privileges.sql instead. The function also adds the names to the list in the body of
--- outbox_object_names. That list is kept in a function instead of a table, so that it is part of a schema-only dump.
+-- Changes the owner of the named objects to the role that owns the table "outbox", and revokes the privileges of PUBLIC on
+-- those objects. The migrations up to V23 call this function for their new objects, and later migrations use privileges.sql
+-- instead. outbox_adopt also calls it for the trigger functions that outbox_adopt generates.
+--
+-- The function finds the objects by name alone, so it could also change a user's object that has one of the names. New code
+-- must therefore call it only for the generated trigger functions. Their names are random, so no user's object has the same
+-- name.
+--
+-- The function also adds the names to the list of installed objects. That list is kept in the body of the function
+-- outbox_object_names, so adding names means replacing outbox_object_names. The list is not kept in a table, because it has
+-- to survive a schema-only dump, which includes functions but omits the rows of tables.
 CREATE FUNCTION outbox_secure_objects(names text[]) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -8380,6 +10727,12 @@ COMMENT ON FUNCTION outbox_secure_objects(text[]) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Creates an outbox that is partitioned by day, and returns its table. An administrator calls it for an outbox of RETAINED
+-- events, whose old rows can then be removed by dropping whole partitions.
+--
+-- The function creates the table unless it exists, and the partitions from today (UTC) to days_ahead days later. It then
+-- calls outbox_create, which registers the outbox with slot_name, publication_name and the number of shards, and generates
+-- its write functions.
 CREATE FUNCTION outbox_create_partitioned(
   schema_name text, table_name text, days_ahead integer DEFAULT 7,
   slot_name text DEFAULT NULL, publication_name text DEFAULT NULL, shards integer DEFAULT NULL
@@ -8420,10 +10773,19 @@ COMMENT ON FUNCTION outbox_create_partitioned(text, text, integer, text, text, i
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Creates the missing daily partitions of an outbox. It finds the missing periods from the bounds of the existing
--- partitions instead of their names, because a user may have created partitions of other lengths. It creates each partition
--- as a new table, and then attaches it. It does not use CREATE TABLE ... PARTITION OF, which would
--- lock out all writers. The new table is empty, so attaching it scans nothing and needs no CHECK constraint.
+-- Creates the missing daily partitions of an outbox, from first_day to days_ahead days later, and returns how many it has
+-- created. A daily housekeeping job calls it, as does outbox_create_partitioned.
+--
+-- 1. It locks the outbox in SHARE UPDATE EXCLUSIVE mode, so that two concurrent calls do not create the same partitions.
+--    Writers do not wait for that lock, and they do not queue behind a request for it.
+-- 2. It finds the gaps, which are the days or parts of days that no partition covers. It uses the bounds of the existing
+--    partitions instead of their names, because a user may have created partitions that are longer or shorter than a day.
+-- 3. It creates a table named <outbox>_p<yyyymmdd> for each gap. If that name is taken, it appends a number. The table is
+--    created without INCLUDING IDENTITY, because the column "position" gets its values from the identity sequence of the
+--    parent table.
+-- 4. It attaches the table as a partition. The table is empty, so attaching it scans nothing and needs no CHECK constraint.
+--
+-- CREATE TABLE ... PARTITION OF could replace steps 3 and 4, but it would lock out all writers.
 CREATE FUNCTION outbox_create_partitions(
   outbox regclass, days_ahead integer DEFAULT 7, first_day date DEFAULT (now() AT TIME ZONE 'UTC')::date
 ) RETURNS integer
@@ -8496,8 +10858,18 @@ COMMENT ON FUNCTION outbox_create_partitions(regclass, integer, date) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Drops the expired partitions of an outbox. The procedure commits after each step, and PostgreSQL does not allow that in a
--- procedure with a SET clause. It therefore does not set search_path.
+-- Drops the expired partitions of an outbox, provided that their events have been delivered. A scheduled housekeeping job
+-- calls this procedure. The procedure raises a warning for each expired partition that it keeps.
+--
+-- - keep is the retention period. A partition expires that long after its upper bound.
+-- - slots names the replication slots that must have confirmed all rows of a partition. Pass an empty array if the outbox
+--   has a polling relay.
+-- - attempts limits how often the procedure tries to drop a partition while other transactions are using the outbox. The
+--   limit is a total for all partitions, but each partition gets at least one attempt. The procedure commits before it
+--   sleeps between attempts, so it holds no lock while it sleeps.
+--
+-- The procedure commits after each step, and PostgreSQL does not allow that in a procedure with a SET clause. It therefore
+-- does not set search_path.
 CREATE PROCEDURE outbox_drop_partitions(outbox regclass, keep interval, slots name[], attempts integer DEFAULT 20)
 LANGUAGE plpgsql
 AS $procedure$
@@ -8538,8 +10910,14 @@ $procedure$;
 COMMENT ON PROCEDURE outbox_drop_partitions(regclass, interval, name[], integer) IS
   'Drops the partitions that ended at least `keep` ago, hold only published rows, and are confirmed by every slot in `slots` (an empty array under polling). A warning explains each expired partition that stays. Attempts to lock the table are half a second apart. It commits after each step, so CALL it outside a transaction block.';
 
--- Records the end of the WAL for each partition whose period has ended, and to which no open transaction can add a row.
--- It first deletes the entries that no longer apply.
+-- Records the current end of the WAL in outbox_partition_ends for each partition that is complete and has no entry there
+-- yet. A partition is complete if its period has ended and no open transaction can add a row to it. A slot that has
+-- confirmed the recorded LSN has therefore confirmed all rows of the partition. outbox_drop_partitions calls this function
+-- before it drops anything.
+--
+-- The function first deletes the outdated entries. An entry is outdated if its table is not a partition any more, or if the
+-- partition's upper bound has changed. It is also outdated if it was recorded under another system identifier or timeline
+-- (the column cluster), as after a restore or a failover.
 CREATE FUNCTION outbox_note_partition_ends(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -8569,11 +10947,21 @@ $function$;
 
 COMMENT ON FUNCTION outbox_note_partition_ends(regclass) IS 'Part of outbox_drop_partitions.';
 
--- Makes one attempt, in one transaction, to drop a partition. It returns why the partition was kept, and whether to try
--- again. It never waits for long, because all writers queue behind a lock request. It does not even request the lock if a
--- transaction that is older than a second uses the table, because such a transaction may run for much longer. It locks the
--- parent table before the partition, as other statements do, because the opposite order could deadlock. Once it has both
--- locks, nobody can write any more, and it checks again whether the partition has to be kept.
+-- Makes one attempt, in one transaction, to drop the partition "candidate". outbox_drop_partitions calls it, and passes the
+-- slots that must have confirmed the partition's rows. The result kept_because says why the partition was kept, and is NULL
+-- if it was dropped. The result try_again says whether another attempt could succeed soon.
+--
+-- Dropping a partition needs an exclusive lock on the outbox, and all writers queue behind a request for that lock. The
+-- function therefore never waits long for a lock.
+--
+-- 1. It checks whether the partition has to be kept, for example because its events are not known to be delivered.
+-- 2. It checks whether a transaction that began more than a second ago is using the table. If so, the function returns
+--    without requesting the lock. Such a transaction may go on for much longer, so the request would probably only delay
+--    the writers.
+-- 3. It locks the parent table first and then the partition. Other statements lock them in that order too, so the opposite
+--    order could deadlock.
+-- 4. Once it has both locks, nobody can write to the partition any more. It repeats the check of step 1, and drops the
+--    partition if there is no reason to keep it.
 CREATE FUNCTION outbox_drop_partition(
   outbox regclass, candidate regclass, slots name[], OUT kept_because text, OUT try_again boolean
 )
@@ -8644,6 +11032,13 @@ COMMENT ON FUNCTION outbox_drop_partition(regclass, regclass, name[]) IS 'Part o
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Lists the expired partitions of an outbox that is partitioned by created_at. A partition has expired if its upper bound,
+-- "ends", lies at least the retention period "keep" in the past. The procedure outbox_drop_partitions calls this function
+-- to find the partitions to drop. Operators can call it to see what that procedure would do.
+--
+-- "slots" names the slots that must have confirmed all rows of a partition before the partition may be dropped. It is an
+-- empty array for a polled outbox. The result column kept_because says why a partition must not be dropped yet, and is NULL
+-- if the partition may be dropped.
 CREATE FUNCTION outbox_expired_partitions(
   outbox regclass, keep interval, slots name[],
   OUT partition regclass, OUT ends timestamptz, OUT kept_because text
@@ -8678,7 +11073,10 @@ COMMENT ON FUNCTION outbox_expired_partitions(regclass, interval, name[]) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns all reasons against dropping a partition, or NULL.
+-- Returns all reasons why the partition "candidate" of an outbox must not be dropped yet, as one text, or NULL if there is
+-- no reason. A partition is kept while its events are not known to be delivered. It is also kept while its rows wait for a
+-- replay, which is an operator's request to send stored events again. "slots" names the slots that must have confirmed all
+-- rows of the partition. outbox_drop_partitions and outbox_expired_partitions use this function.
 CREATE FUNCTION outbox_partition_kept_because(outbox regclass, candidate regclass, slots name[]) RETURNS text
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -8690,8 +11088,17 @@ $function$;
 
 COMMENT ON FUNCTION outbox_partition_kept_because(regclass, regclass, name[]) IS 'Part of outbox_drop_partitions.';
 
--- Returns all reasons why the events of a partition are not known to be delivered, or NULL. It queries the partition by its
--- name instead of its regclass, because the regclass of a table that is dropped meanwhile is printed as a number.
+-- Returns all reasons why the events of the partition "candidate" are not known to be delivered, or NULL if there is no
+-- reason. outbox_partition_kept_because calls it. The events count as delivered if three conditions hold:
+--
+-- 1. The table outbox_partition_ends has the partition's end LSN. That LSN is recorded once no transaction can add a row to
+--    the partition.
+-- 2. Every row of the partition is marked as published.
+-- 3. Every slot in "slots" has confirmed the end LSN.
+--
+-- Another session may drop the partition while this function runs. The regclass of a dropped table is printed as a number,
+-- which would cause a syntax error in the query for unpublished rows. The function therefore looks up the partition's name
+-- first, and builds that query from the name.
 CREATE FUNCTION outbox_partition_undelivered(outbox regclass, candidate regclass, slots name[]) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -8734,7 +11141,9 @@ $function$;
 
 COMMENT ON FUNCTION outbox_partition_undelivered(regclass, regclass, name[]) IS 'Part of outbox_drop_partitions.';
 
--- Returns why a slot has not confirmed everything before an LSN, or NULL.
+-- Returns why a slot has not confirmed everything before an LSN, or NULL if the slot has confirmed that LSN.
+-- outbox_partition_undelivered calls it with the end LSN of a partition. If "lsn" is NULL, the function checks only that
+-- the slot exists and is usable.
 CREATE FUNCTION outbox_slot_behind_because(slot name, lsn pg_lsn) RETURNS text
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -8754,11 +11163,20 @@ COMMENT ON FUNCTION outbox_slot_behind_because(name, pg_lsn) IS 'Part of outbox_
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns why a partition can still get rows, or NULL. The partition key, created_at, is the start time of the writer's
--- transaction, so a transaction that
--- began before the partition's end may still add a row. The end is compared with now() instead of clock_timestamp(),
--- because pg_stat_activity is a snapshot from this transaction's first look at it, and would not show transactions that
--- began later.
+-- Returns why rows can still be added to a partition of an outbox, or NULL if no more rows can be added. "ends" is the
+-- partition's upper bound. The procedure outbox_drop_partitions drops a partition only if this function returns NULL.
+--
+-- The partition key, created_at, is the start time of the writer's transaction. A transaction that began before the upper
+-- bound can therefore still add a row after the upper bound has passed. So can a prepared transaction that has a lock on
+-- the partition. If pg_stat_activity hides the start time of a transaction from the caller, the function assumes that the
+-- transaction can add a row.
+--
+-- The function checks whether the upper bound has passed by comparing it with now(), the start of the caller's transaction.
+-- clock_timestamp() would not be safe, because PostgreSQL takes a snapshot of pg_stat_activity when a transaction first
+-- reads that view, and keeps the snapshot until the transaction ends. Suppose that the snapshot is taken at 23:59:58, that
+-- a writer begins at 23:59:59, and that the upper bound is midnight. After midnight, clock_timestamp() would show that the
+-- upper bound has passed, but the snapshot would not show the writer. The partition could then be dropped too early. now()
+-- is safe, because the snapshot is never older than the start of the caller's transaction.
 CREATE FUNCTION outbox_partition_open_because(partition regclass, ends timestamptz) RETURNS text
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -8790,6 +11208,11 @@ COMMENT ON FUNCTION outbox_partition_open_because(regclass, timestamp with time 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Lists the partitions of an outbox, oldest first, each with the range of created_at that it covers. It fails unless the
+-- outbox is partitioned by range of created_at. Operators call it, and so do the functions that create and drop partitions.
+--
+-- The function parses the range from the text that pg_get_expr returns for the partition's bounds. These bounds are NULL
+-- for a partition that another session has just dropped, and the function omits such a partition.
 CREATE FUNCTION outbox_partitions(
   outbox regclass, OUT partition regclass, OUT starts timestamptz, OUT ends timestamptz
 ) RETURNS SETOF record
@@ -8827,6 +11250,13 @@ COMMENT ON FUNCTION outbox_partitions(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Prepares an outbox for the polling relay by creating the table <outbox>_parked, and returns that table. If the table
+-- already exists, the function only returns it. The relay uses the table to track the events that it could not publish. The
+-- table gets the same schema and owner as the outbox. The installation calls this function, and an administrator can call
+-- it for further outboxes.
+--
+-- The function takes an advisory lock before it looks for the table. Without the lock, two concurrent calls would both find
+-- no table, and both would try to create it.
 CREATE FUNCTION outbox_create_polling(outbox regclass DEFAULT 'outbox') RETURNS regclass
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, outbox_home, pg_temp
@@ -8893,10 +11323,26 @@ COMMENT ON FUNCTION outbox_create_polling(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Discards only events that are parked or wait for their topic, because an event in any other state may be in flight to
--- Kafka at this moment. The IDs are recorded in outbox_discarded, so that a replay does not send the events. The caller may
--- lack the privilege for that, because earlier releases of admin/1_roles.sql grant nothing on that table. The function then
--- only warns. It also removes the entries of outbox_discarded whose events the cleanup job has since deleted.
+-- Discards parked events, so that the relay does not publish them and continues with the later events of their aggregates.
+-- Returns the number of discarded events. Operators call it, directly or through outboxctl parked discard.
+--
+-- Each event must be parked, or must be waiting for its topic to become available. If any event is in another state, the
+-- function fails and changes nothing, because that event may be in flight to Kafka at this moment.
+--
+-- A discarded event that has a row in the outbox could still be sent by a replay, which is an operator's request to send
+-- stored events again. The table outbox_discarded prevents this. A replay omits the events in that table, unless the
+-- operator names them by ID.
+--
+-- The function takes these steps:
+--
+-- 1. It deletes the events' entries from <outbox>_parked, which the polling relay uses, and from outbox_held, which the CDC
+--    relay uses. A transient event has no row in the outbox, so the event is then gone.
+-- 2. It marks the events that do have a row in the outbox as published.
+-- 3. It prunes outbox_discarded. An entry is deleted if housekeeping has deleted the entry's event from the outbox.
+-- 4. It records the IDs of the discarded events in outbox_discarded.
+--
+-- The caller may lack the privilege for steps 3 and 4, because earlier releases of admin/1_roles.sql grant nothing on
+-- outbox_discarded. The function then skips both steps, and raises a warning.
 CREATE FUNCTION outbox_discard(event_ids uuid[], outbox regclass DEFAULT 'outbox')
 RETURNS integer
 LANGUAGE plpgsql
@@ -8955,10 +11401,15 @@ COMMENT ON FUNCTION outbox_discard(uuid[], regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns an outbox's table of parked events. If there is no such table, it fails, unless the CDC relay may have parked
--- events in outbox_held instead. In that case it returns NULL. The parameter "outbox" has the same name and meaning as in
--- the public functions outbox_release and outbox_discard. "called" is the name of the public function
--- that the user has called, which error messages show.
+-- Returns the table <outbox>_parked, in which the polling relay tracks an outbox's parked events. The public functions
+-- outbox_release, outbox_discard and outbox_correct call this function. Each of them passes its own name as "called", so
+-- that the error messages can show that name.
+--
+-- A missing table is not always an error, because the CDC relay parks events in outbox_held instead. If the table is
+-- missing, the result depends on whether outbox_held could have the events:
+--
+-- - If the outbox has a CDC relay, or the size of outbox_held on disk is not 0, the function returns NULL.
+-- - Otherwise, the function fails.
 CREATE FUNCTION outbox_need_parked_table(called text, outbox regclass)
 RETURNS regclass
 LANGUAGE plpgsql
@@ -8983,9 +11434,17 @@ COMMENT ON FUNCTION outbox_need_parked_table(text, regclass) IS 'Part of outbox_
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Creates or drops the trigger that wakes the polling relay. It waits at most 2 seconds for its lock on the outbox, because
--- writers queue behind a lock request. That is long enough for the server
--- to cancel an autovacuum that is in the way (deadlock_timeout, 1 s).
+-- Creates or drops the trigger that wakes the polling relay, depending on whether "enabled" is true or false. The trigger
+-- sends a NOTIFY for inserts into the outbox, so the relay does not have to wait for its next poll. The owner of the outbox
+-- calls this function.
+--
+-- Notifications have two costs. They slow concurrent writers, because PostgreSQL commits notifying transactions one at a
+-- time. And a notifying transaction cannot run PREPARE TRANSACTION. The trigger fires for every insert, including that of a
+-- transient event, but the CDC relay needs no notifications. The trigger should therefore exist only on a polled outbox.
+--
+-- The function waits at most 2 seconds for its lock on the outbox, because writers queue behind a lock request. Two seconds
+-- are long enough for PostgreSQL to cancel an autovacuum that blocks the lock, which it does after deadlock_timeout (1
+-- second by default).
 CREATE FUNCTION outbox_notify(enabled boolean, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET lock_timeout = '2s'
@@ -9023,9 +11482,10 @@ $function$;
 COMMENT ON FUNCTION outbox_notify(boolean, regclass) IS
   'Creates or drops the trigger that wakes the polling relay at each commit with new events, on channel outbox.<oid>. It waits at most 2 seconds for its lock. PostgreSQL serializes notifying commits across the server, and PREPARE TRANSACTION rejects them. Transient events notify too, so use it only with polling.';
 
--- Notifies the polling relay of an insert. The payload is empty, so that all notifications of a transaction are equal, and
--- PostgreSQL sends only one of them. A SET clause would make each insert more expensive, so all names are qualified
--- instead.
+-- Notifies the polling relay of an insert into an outbox. This is the function of the trigger that outbox_notify creates.
+-- The payload of the notification is empty. All notifications of a transaction are therefore equal, and PostgreSQL sends
+-- only one of them. The function qualifies all names instead of having a SET clause for search_path, because that clause
+-- would make each insert more expensive.
 CREATE FUNCTION outbox_notify_relay() RETURNS trigger
 LANGUAGE plpgsql VOLATILE
 AS $function$
@@ -9039,8 +11499,11 @@ COMMENT ON FUNCTION outbox_notify_relay() IS 'Part of outbox_notify.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Finds the table <outbox>_parked, and accepts it only if it belongs to the outbox's owner. In a schema where other roles
--- may create tables, one of those roles could have created a table with that name.
+-- Returns the table <outbox>_parked, in which the polling relay tracks an outbox's parked events, or NULL if there is no
+-- such table. outboxctl and the functions that report or resolve parked events call it.
+--
+-- The function accepts a table only if it has the expected columns and belongs to the outbox's owner. The owner matters in
+-- a schema where other roles may create tables, because one of those roles could have created a table with that name.
 CREATE FUNCTION outbox_parked_table(outbox regclass) RETURNS regclass
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp
@@ -9062,8 +11525,9 @@ COMMENT ON FUNCTION outbox_parked_table(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the creation time of a polled outbox's first unpublished row, and that of the first one that is not parked.
--- Each is infinity if there is no such row.
+-- Shows how far the polling relay has got in an outbox, for the view outbox_status. "oldest" is the creation time of the
+-- first unpublished row, in the order of the column "position". "oldest_sendable" is the creation time of the first
+-- unpublished row that is not parked. Each result is infinity if there is no such row.
 CREATE FUNCTION outbox_polled_until(outbox regclass, OUT oldest timestamptz, OUT oldest_sendable timestamptz)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -9089,6 +11553,17 @@ COMMENT ON FUNCTION outbox_polled_until(regclass) IS 'Private: part of outbox_st
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Records in outbox_registry that a polling relay reads an outbox, so that the write functions leave every event in the
+-- table. Returns a warning for the relay's log, or NULL. The polling relay calls the function when it starts, and then
+-- every ten seconds. "carries_bytes" says whether the relay can publish binary payloads and tombstones. If it is NULL, the
+-- recorded value stays unchanged.
+--
+-- If the outbox is not in the registry, the function does nothing. If a CDC relay is already registered, the function sets
+-- the outbox's kind of relay to "switching", which means that both kinds of relay have registered.
+--
+-- The function also does some maintenance. It runs outbox_prune_polled_flags (see below). If the outbox was already
+-- registered as polled, it also advances the outbox's bookmarks. A bookmark is the stored point at which a repeated scan
+-- can start, such as the scan for unpublished rows.
 CREATE FUNCTION outbox_polling_register(outbox regclass, carries_bytes boolean DEFAULT NULL) RETURNS text
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -9116,9 +11591,15 @@ $function$;
 COMMENT ON FUNCTION outbox_polling_register(regclass, boolean) IS
   'Private: registers the polling relay, and returns a warning for its log or NULL.';
 
--- Deletes the flags whose rows are published or gone, in pages of 1,000 flags. A flag is a row of outbox_fallback that
--- marks an outbox row as a fallback row. The function stops after a page whose rows are all still unpublished, and the next
--- call continues after that page.
+-- Deletes the obsolete flags of a polled outbox. A flag is a row of outbox_fallback that marks an outbox row as a fallback
+-- row. The flag is obsolete once its outbox row is published or deleted.
+--
+-- The function outbox_prune_flags has the same purpose, but examines all flags at once. This variant limits its work,
+-- because outbox_polling_register calls it repeatedly. It examines the flags in pages of 1,000, and stops after 300 pages
+-- or after a page without an obsolete flag. The next call continues after the last page that was examined.
+--
+-- Several tasks of the polling relay can call the function at the same time, so it tries to take an advisory lock for the
+-- outbox. If another task holds the lock, that task is already doing this work, and the function returns at once.
 CREATE FUNCTION outbox_prune_polled_flags(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
@@ -9163,6 +11644,12 @@ COMMENT ON FUNCTION outbox_prune_polled_flags(regclass) IS 'Private: outbox_prun
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Releases parked events, which means that the relay retries them. The function resets each event's count of attempts, and
+-- returns the number of released events. If event_ids is NULL, it releases all parked events of the outbox. Operators call
+-- it, directly or through outboxctl parked retry.
+--
+-- It works for both kinds of relay. The polling relay tracks its parked events in the table <outbox>_parked, and the CDC
+-- relay stores them in outbox_held.
 CREATE FUNCTION outbox_release(event_ids uuid[] DEFAULT NULL, outbox regclass DEFAULT 'outbox') RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -9190,12 +11677,34 @@ COMMENT ON FUNCTION outbox_release(uuid[], regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Pauses the restoring of events while a slot is close to its WAL limit. Restoring writes WAL, which every slot of the
--- server has to retain, so it could invalidate a slot. A slot whose reader is running releases that WAL after a while. By
--- default, the function waits until each slot has half of max_slot_wal_keep_size left. A slot that has not moved by the
--- deadline is not waited for again. If a slot has moved, but not far enough, the restore may use half of the room that the
--- slot has left before it waits again. For each slot that has missed a deadline, "reserves" holds the bytes that must
--- remain, or null if the slot is ignored.
+-- Pauses a restore of safety copies while any slot is close to its WAL limit, max_slot_wal_keep_size. The script
+-- admin/3_slot.sql calls this function before each batch of copies that it restores. Restoring writes WAL, which every slot
+-- of the server has to retain, so a restore could invalidate a slot. Waiting helps because a slot whose reader is running
+-- releases that WAL after a while.
+--
+-- A slot's "headroom" (safe_wal_size) is the number of bytes of WAL that can still be written before the slot exceeds the
+-- limit. A slot's "reserve" is the headroom that the slot must have for the restore to continue. By default, the reserve is
+-- half of max_slot_wal_keep_size. The restore waits for every slot whose headroom is below its reserve. A wait has a
+-- deadline, which the setting outbox.recovery_timeout determines. By default, the deadline is 2 minutes after the wait
+-- began.
+--
+-- One call performs only one short step of the wait. The function returns the state of the wait in its two INOUT
+-- parameters:
+--
+-- - "waiting" holds the deadline of the current wait, and the restart_lsn that each awaited slot had when the wait began.
+--   It is NULL when the wait is over.
+-- - "reserves" maps a slot's name to a reserve that replaces the default. A null value means that the slot is ignored.
+--
+-- The caller passes both results to the next call, and repeats the call until "waiting" is NULL. The caller may then
+-- restore a batch.
+--
+-- If a slot still has less headroom than its reserve at the deadline, the function gives the slot a new entry in
+-- "reserves":
+--
+-- - If the slot has advanced during the wait, its reserve becomes half of its current headroom. The restore can then use
+--   the other half before it waits again.
+-- - If the slot has not advanced, the function raises a warning, and ignores the slot from then on. It does the same if the
+--   new reserve would be below 4 MB, which is about the amount of WAL that one batch writes.
 CREATE FUNCTION outbox_await_headroom(INOUT reserves jsonb, INOUT waiting jsonb)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -9237,8 +11746,9 @@ COMMENT ON FUNCTION outbox_await_headroom(jsonb, jsonb) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Waits until no process reads the slot, and fails after outbox.recovery_timeout. The wait is needed because Kafka Connect
--- stops a task asynchronously, so a stopped connector can still hold the slot.
+-- Waits until no process reads the slot, and fails if that takes longer than the setting outbox.recovery_timeout. The
+-- scripts recovery/repair_slot.sql and recovery/retire_slot.sql call it before they change a slot. The wait is needed
+-- because Kafka Connect stops a task asynchronously, so a stopped connector can still hold the slot.
 CREATE FUNCTION outbox_await_slot(slot text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -9265,9 +11775,18 @@ COMMENT ON FUNCTION outbox_await_slot(text) IS 'Private: part of the files in re
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Waits until the transactions that are open in this database have ended, including those that have not written yet. It
--- fails after outbox.recovery_timeout. It waits in two rounds, because a transaction that runs PREPARE TRANSACTION during
--- the first round seems to have ended. The second round finds it as a prepared transaction.
+-- Waits until the transactions that are open in this database have ended, including those that have not written yet. The
+-- function fails if the wait takes longer than the setting outbox.recovery_timeout. The argument "slot" is used only in the
+-- error message.
+--
+-- The scripts recovery/repair_slot.sql and recovery/retire_slot.sql call this function before they read a slot to its end.
+-- A slot shows a transaction's changes only after the commit, so the scripts would otherwise miss the changes of the open
+-- transactions.
+--
+-- The function waits in two rounds. Each round lists the open and the prepared transactions, and waits until the listed
+-- ones have ended. The second round is needed if a listed transaction runs PREPARE TRANSACTION during the first round. That
+-- transaction leaves its session, so the first round takes it as ended, although it can still commit. The second round
+-- lists it as a prepared transaction, and waits for it.
 CREATE FUNCTION outbox_await_transactions(slot text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -9306,6 +11825,14 @@ COMMENT ON FUNCTION outbox_await_transactions(text) IS 'Private: part of the fil
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns whether the connector OutboxCdcSource is expected to read a slot of this name. The slot itself does not have to
+-- exist. outbox_note_slot_gone and outbox_slot_made call this function when a slot is lost or replaced. The result is true
+-- if two conditions hold:
+--
+-- 1. The connector has read a slot of this name before. Its heartbeats set outbox_copying.relay_cluster, and that value
+--    outlasts the slot.
+-- 2. Every outbox of the slot is still registered with the CDC relay, and recovery/retire_slot.sql has not taken the slot
+--    out of use.
 CREATE FUNCTION outbox_awaits_connector(slot text) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -9321,10 +11848,19 @@ COMMENT ON FUNCTION outbox_awaits_connector(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Marks a slot as being in repair, so that writers and OutboxCdcSource do not use it until the repair has ended. If a
--- program other than the connector has advanced the slot, writers may have stopped storing safety copies. The advance
--- cannot be detected any more once the slot is dropped, so the function records it by setting outbox_copying.healthy_age to
--- NULL, which means that writers store no copies.
+-- Marks a slot as being in repair, so that writers and OutboxCdcSource do not use it until outbox_end_repair is called. The
+-- script recovery/repair_slot.sql calls this function before it changes or drops the slot.
+--
+-- The function also prepares for the possible gap that the repair may later record. A gap covers the period whose events
+-- may be lost. It normally excludes the time during which writers were meant to store safety copies, because the events of
+-- that time can be restored from their copies.
+--
+-- That exclusion is unsafe if a program other than the connector has advanced the slot, because writers may then have
+-- stopped storing copies. For example, they stop when Debezium's PostgresConnector takes over the slot.
+--
+-- Once the slot is dropped, nothing shows that another program had advanced it, so this function checks beforehand. If
+-- another program has advanced the slot, the function sets outbox_copying.healthy_age to NULL. That value means that
+-- writers store no copies, so no time is excluded from a gap that is recorded later.
 CREATE FUNCTION outbox_begin_repair(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
@@ -9339,10 +11875,18 @@ COMMENT ON FUNCTION outbox_begin_repair(text) IS 'Private: part of the files in 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Starts to retire a slot, which means to move its undelivered events into the tables and then drop it. This step makes the
--- writers of the slot's outboxes keep their events in the tables, by recording each outbox's last position and
--- regenerating its write functions. It refuses if the slot has to be repaired first. If the slot has skipped WAL, that
--- possible gap is recorded beforehand, so that retiring the slot does not hide it.
+-- Starts to retire a slot. To retire a slot means to move its undelivered events into the outbox tables, and then to drop
+-- the slot. The script recovery/retire_slot.sql calls this function first, so that writers leave their new events in the
+-- outbox tables. The function takes these steps:
+--
+-- 1. It fails if the slot needs a repair before it can be read, for example because it is invalidated or undecodable.
+-- 2. It records a possible gap if events may already have been lost. That is the case if the slot is missing, or if the
+--    slot was recreated or advanced past WAL that the connector had not read. The gap must be recorded at this point,
+--    because retiring the slot removes the evidence of such a loss.
+-- 3. It sets outbox_registry.retired_after for each outbox of the slot. The value is the last "position" that the outbox's
+--    sequence has assigned, so it marks where the retirement began.
+-- 4. It regenerates the write functions of those outboxes. While retired_after is set, the write functions leave every
+--    event in the outbox table.
 CREATE FUNCTION outbox_begin_retirement(slot text, publication text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -9383,6 +11927,10 @@ COMMENT ON FUNCTION outbox_begin_retirement(text, text) IS 'Private: part of the
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Clears the warning of a possible gap that the view outbox_status shows, and returns whether there was such a warning. If
+-- "outbox" is NULL, it clears the warnings of all outboxes. An operator calls it after checking the events that may not
+-- have reached Kafka. The function also deletes the outbox's row from outbox_gap_starts, the table that records when a
+-- possible gap began and ended.
 CREATE FUNCTION outbox_clear_gap(outbox regclass DEFAULT NULL) RETURNS boolean
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -9400,10 +11948,22 @@ COMMENT ON FUNCTION outbox_clear_gap(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records the result of a repair, after which the slot is either decodable or gone. If the slot is gone, or its relay is
--- not OutboxCdcSource, the function also deletes the outbox's entry in outbox_marks, which says which rows the slot has
--- seen. Without OutboxCdcSource, nothing would show that the slot had been recreated by hand. Once the entry is deleted,
--- outbox_resend sends every unpublished row again.
+-- Records the result of repairing a slot. The script recovery/repair_slot.sql calls this function as its last step. By
+-- then, the slot either can be decoded or is gone. outbox_begin_retirement, which prepares a slot for being dropped on
+-- purpose, also calls this function if it finds that the slot is already gone.
+--
+-- - If the slot is gone, the function records a possible gap. It does not restore the slot's safety copies, because
+--   admin/3_slot.sql does that later, in batches.
+-- - If the slot exists, the function records that the slot can be decoded with "publication", and that its repair has
+--   ended. The function also records a possible gap if the slot has moved past WAL that the connector had not read.
+--
+-- The function can also delete the "marks" of the slot's outboxes. An outbox's marks are its entry in outbox_marks, which
+-- shows which of the outbox's rows have reached the slot. Without that entry, outbox_resend assumes that no
+-- row has reached the slot, and sends all unpublished rows again. The entry is deleted in two cases:
+--
+-- - The slot is gone.
+-- - The outbox's relay is not OutboxCdcSource. Only that connector records how far it has read. With another relay, someone
+--   could have recreated the slot by hand without leaving a trace, so the entry cannot be trusted.
 CREATE FUNCTION outbox_end_repair(slot text, publication text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -9429,6 +11989,13 @@ COMMENT ON FUNCTION outbox_end_repair(text, text) IS 'Private: part of the files
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Converts the content of a logical decoding message into the format of a safety copy in outbox_copies, which is a JSON
+-- object with one member per outbox column. Returns NULL if the content is not a valid event. outbox_restore_events and
+-- outbox_cdc_copy call it for the messages that they read from a slot.
+--
+-- The message's commit time becomes the event's created_at, but only if the outbox is not partitioned. In a partitioned
+-- outbox, the partition for that time may have been dropped already. The function then omits created_at, so that the
+-- restored row gets the column's default.
 CREATE FUNCTION outbox_event_of_message(outbox regclass, content bytea, committed_at timestamptz) RETURNS json
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -9453,6 +12020,13 @@ COMMENT ON FUNCTION outbox_event_of_message(regclass, bytea, timestamp with time
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Converts an insert that was decoded from a slot into the format of a safety copy in outbox_copies, which is a JSON object
+-- with one member per outbox column. "column_texts" maps each column's name to its value as text. outbox_restore_events and
+-- outbox_cdc_copy call this function.
+--
+-- It returns NULL if the insert lacks one of the six columns of an event, which happens if the publication's column list
+-- omits that column. Such an event is not lost. While the publication lacks an event column, writers keep their rows in the
+-- outbox as fallback rows.
 CREATE FUNCTION outbox_event_of_row(outbox regclass, column_texts jsonb) RETURNS json
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -9471,9 +12045,31 @@ COMMENT ON FUNCTION outbox_event_of_row(regclass, jsonb) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records that slots are retired, which means that they are dropped on purpose and writers no longer rely on them. It marks
--- the retained rows that the slots have delivered as published, and deletes the state of the slots. Call it when their
--- undelivered events are in the tables, in the transaction that drops the slots.
+-- Records that slots are retired. To retire a slot is to drop it on purpose, so that the outbox's events are kept in the
+-- outbox table instead. The script recovery/retire_slot.sql first makes the writers leave new events in the outbox tables.
+-- It then copies the slots' undelivered events into those tables, as fallback rows. Finally, it calls this function in the
+-- transaction that drops the slots.
+--
+-- The function takes these steps:
+--
+-- 1. It fails if another session has cancelled the retirement in the meantime. After a cancellation, writers rely on one of
+--    the slots again to deliver their events.
+-- 2. It sets published_at on the RETAINED rows that the slots have delivered, as explained below.
+-- 3. It turns the safety copies of lost events into fallback rows, and deletes the other copies. An event is lost if the
+--    slots can no longer deliver it, and are not known to have delivered it.
+-- 4. It deletes the stored state of the slots.
+-- 5. It records the LSN and the time of the retirement in outbox_retirements.
+--
+-- Step 2 considers only the rows whose inserts the slots have seen. It selects those rows by two bounds on the column
+-- "position":
+--
+-- - The position must be above the outbox's baseline. The baseline is a stored position above which every row was written
+--   after the slots were created.
+-- - The position must be at most outbox_registry.retired_after, which is the last position before the retirement began.
+--
+-- Some rows in that range have not been delivered. Their events are either in outbox_held, or were still waiting in a slot,
+-- in which case the script has listed them in outbox_fallback. Step 2 therefore skips the rows that are listed in either
+-- table. All other rows in the range have been delivered.
 CREATE FUNCTION outbox_forget_slots(slots text[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -9519,6 +12115,12 @@ COMMENT ON FUNCTION outbox_forget_slots(text[]) IS 'Private: part of the files i
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Records a possible gap for the outboxes of a slot. The view outbox_status shows "reason" to the operator. The callers of
+-- this function are OutboxCdcSource, outboxctl and other functions of this schema.
+--
+-- A gap covers the period during which events may have been lost. This function records the whole period, even if some of
+-- the events in that period have safety copies. To record the loss of a slot, callers use outbox_record_gap instead. That
+-- function can leave out the part of the period in which every event has a copy, because those events can be restored.
 CREATE FUNCTION outbox_note_gap(slot text, reason text) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -9532,10 +12134,25 @@ COMMENT ON FUNCTION outbox_note_gap(text, text) IS 'Private: records a possible 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records a possible gap for each shard whose slot is missing or invalidated. It does so even if an earlier call has
--- already removed the slot from outbox_slots. Since that call, a new slot may have been created, used by writers and lost
--- again, all before outbox_slot_made could record it. That would leave no trace, so the gap is extended to the present. If
--- the function returns true, it has changed something, and the caller has to commit before it creates a new slot.
+-- Records a possible gap for each shard whose slot is lost, which means missing or invalidated. "slot" is the slot name
+-- without the shard's suffix, and "shards" is the number of shards. admin/3_slot.sql, outbox_end_repair and
+-- outbox_slot_gone call this function. Unlike outbox_slot_gone, this function does not restore safety copies, so the caller
+-- can commit the gap before it starts to restore them.
+--
+-- The table outbox_slots has a row for each known slot. This function deletes the row of a lost slot, and outbox_slot_made
+-- adds a row again after a new slot has been created. The function takes these steps:
+--
+-- 1. It extends the gap to the present for each lost slot that the connector has used, but that has no row in outbox_slots.
+--    The row is missing because an earlier call has deleted it and recorded a gap. Since that call, a new slot of the same
+--    name may have been created, and writers may have relied on it. If the new slot was lost too before outbox_slot_made
+--    ran, nothing shows that it ever existed. The function cannot rule this out, so it assumes that later events may be
+--    missing too.
+-- 2. It records a gap for each lost slot that still has a row in outbox_slots, and deletes that row.
+-- 3. It deletes the slot's rows in outbox_marks. Housekeeping uses that table to tell which outbox rows the slot has
+--    delivered.
+--
+-- The function returns true if it has changed something. The caller then has to commit before it creates a new slot,
+-- because PostgreSQL cannot create a logical slot in a transaction that has written.
 CREATE FUNCTION outbox_note_slot_gone(slot name, shards integer) RETURNS boolean
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -9574,8 +12191,16 @@ COMMENT ON FUNCTION outbox_note_slot_gone(name, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records a possible gap because recovery has skipped the undecodable changes of a slot. It also discards the relay's
--- confirmed LSN, and the state of outbox_mark_published for the slot's outboxes.
+-- Records a possible gap for a slot that contains undecodable changes. Up to PostgreSQL 17, decoding fails at a change that
+-- was written while the slot's publication did not exist. The script recovery/repair_slot.sql calls this function, and then
+-- skips such changes.
+--
+-- The function also discards two pieces of stored state, which would be wrong once the script has advanced the slot:
+-- - It clears outbox_slots.relay_lsn, the highest LSN that the relay has confirmed to the slot. The script advances the
+--   slot without the relay, so the slot's position would not match that LSN.
+-- - It deletes the entries of the slot's outboxes from outbox_marks. While an outbox has such an entry, the housekeeping
+--   function outbox_mark_published marks an event as published once the slot has passed the event's commit. It would then
+--   also mark the skipped events, which were never published.
 CREATE FUNCTION outbox_note_undecodable(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
@@ -9591,10 +12216,20 @@ COMMENT ON FUNCTION outbox_note_undecodable(text) IS 'Private: part of the files
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the inserts into the given tables, and the transactional messages, that a slot holds up to an LSN. It only peeks
--- at the changes, so the slot does not advance. The message formats are those of the logical replication protocol, version
--- 1, and the comment on each WHEN branch lists the fields of that message type. "reader" is a role that may replicate. It
--- is needed only for the first FETCH, which decodes all the changes.
+-- Returns the changes that a slot holds up to the LSN "upto": the inserts into "tables", and all transactional logical
+-- decoding messages. It omits probes. It only peeks at the changes, so the slot does not advance. outbox_restore_events,
+-- outbox_adopt and outboxctl use it to read undelivered events.
+--
+-- For an insert, the result has table_oid and column_texts, which maps each column's name to its value as text. For a
+-- logical decoding message, the result has prefix and content.
+--
+-- "reader" is a role with the REPLICATION privilege. PostgreSQL decodes all the changes during the first FETCH from the
+-- cursor, so the function switches to that role only until that FETCH has finished.
+--
+-- The function parses the output of pgoutput, in version 1 of the logical replication protocol. The first byte of a
+-- protocol message gives its type: B is the beginning of a transaction, R describes a table, I is an insert, and M is a
+-- logical decoding message. The comment on each WHEN branch lists the fields of that type in their order. The ELSE branch
+-- ignores the other types.
 CREATE FUNCTION outbox_read_slot(slot text, publication text, upto pg_lsn, reader name, tables oid[])
 RETURNS TABLE(change_lsn pg_lsn, committed_at timestamptz, table_oid oid, column_texts jsonb, prefix text, content bytea)
 LANGUAGE plpgsql
@@ -9664,7 +12299,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_read_slot(text, text, pg_lsn, name, oid[]) IS 'Private: part of the files in recovery/.';
 
--- Reads a big-endian integer, which is unsigned unless it has 8 bytes. The first byte is number 1.
+-- Reads a big-endian integer from a pgoutput message, for outbox_read_slot. The integer has the length "bytes", and starts
+-- at the byte "first", counted from 1. It is unsigned unless it has 8 bytes.
 CREATE FUNCTION outbox_read_integer(data bytea, first integer, bytes integer) RETURNS bigint
 LANGUAGE sql IMMUTABLE
 SET search_path = pg_catalog, pg_temp
@@ -9674,7 +12310,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_read_integer(bytea, integer, integer) IS 'Private: part of the files in recovery/.';
 
--- Splits the next field off a pgoutput message: a string that ends with a zero byte.
+-- Reads a string that ends with a zero byte from the start of "rest", which is the unread part of a pgoutput message.
+-- Returns the string as "value", and the bytes after the zero byte as "rest". outbox_read_slot calls it.
 CREATE FUNCTION outbox_read_string(INOUT rest bytea, OUT value text)
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -9687,6 +12324,34 @@ COMMENT ON FUNCTION outbox_read_string(bytea) IS 'Private: part of the files in 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Records a possible gap for each outbox of a slot. The view outbox_status shows "reason" and the period of the gap to the
+-- operator. outboxctl calls this function, and so do the functions that find that a slot is lost, cannot be decoded or has
+-- been advanced.
+--
+-- is_slot_loss is true if the slot has lost events. An event that has a safety copy can still be restored, which has two
+-- consequences:
+-- - The gap omits the time during which writers stored copies.
+-- - The function clears outbox_copying.read_from. That column holds the LSN since which the slot has skipped no WAL, and
+--   outbox_restore_copies restores only the copies before that LSN. Clearing the column lets it restore the copies of the
+--   lost events too.
+--
+-- Below, an event is called safe if Kafka has acknowledged it, or if outboxctl spill has moved or copied it into a table.
+-- For each outbox, the function does the following:
+--
+-- 1. It skips an outbox that does not use the slot. The registry has a default slot name even for such an outbox, so the
+--    name alone proves nothing. A polled outbox is always skipped. An outbox without a registered relay is skipped if its
+--    publication exists and the outbox table is not published.
+-- 2. If is_slot_loss is true, it computes copied_since, the time from which every event has a safety copy. copied_since
+--    stays NULL if the copies cannot be relied on. For example, the write functions may lack the current code for storing
+--    copies, because a schema migration was unable to regenerate them. Or some role may be able to write events without the
+--    write functions, and so without copies.
+-- 3. It skips the outbox if every event before copied_since is safe. The later events have copies, so nothing is missing.
+-- 4. It stores the reason in outbox_registry.
+-- 5. It stores the start of the gap in outbox_gap_starts, if that time is known. The start is the time up to which every
+--    event is safe. A start that lies in the future is deleted, because it was recorded before the server's clock was set
+--    back.
+-- 6. It stores the end of the gap, which is copied_since or the present, whichever is earlier. If the operator has not
+--    cleared an earlier gap, the stored period covers both gaps.
 CREATE FUNCTION outbox_record_gap(slot text, reason text, is_slot_loss boolean) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -9744,9 +12409,17 @@ $function$;
 COMMENT ON FUNCTION outbox_record_gap(text, text, boolean) IS
   'Private: records a possible gap for the outboxes of a slot. If the slot has lost its events, the gap omits the time with safety copies, and those become due.';
 
--- Finds the roles that may insert and delete rows directly. Membership counts even without inheritance, because of SET
--- ROLE. A superuser can bypass all of our checks anyway, so a superuser is listed only if a role that was granted to it has
--- these privileges.
+-- Returns the names of the roles that may insert and delete an outbox's rows directly, or NULL if there are none. Such a
+-- role can write a transient event without the write functions, and that event gets no safety copy. outbox_record_gap calls
+-- this function to decide whether it can rely on the copies.
+--
+-- A login role counts as having the privileges of every role of which it is a member. This applies even without
+-- inheritance, because the login role can use SET ROLE. The exception is a membership that allows neither inheritance nor
+-- SET ROLE. From PostgreSQL 16 on, the creator of a role gets such a membership, which only lets the creator administer the
+-- role.
+--
+-- A superuser can bypass all of our checks anyway, so being a superuser is not a reason to be listed. A superuser is listed
+-- only if it is a member of a role that may insert and delete the rows.
 CREATE FUNCTION outbox_direct_writers(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -9771,8 +12444,8 @@ COMMENT ON FUNCTION outbox_direct_writers(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the deadline for a wait that begins now. The setting outbox.recovery_timeout gives the duration, by
--- default 60 seconds.
+-- Returns the deadline for a wait that begins at this moment. The setting outbox.recovery_timeout gives the duration, by
+-- default 60 seconds. The functions that wait for a slot or for open transactions call it, for example outbox_await_slot.
 CREATE FUNCTION outbox_recovery_deadline() RETURNS timestamptz
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -9784,10 +12457,27 @@ COMMENT ON FUNCTION outbox_recovery_deadline() IS 'Private: part of the files in
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the slots of an outbox, each with its publication and relay. The settings outbox.slot_name,
--- outbox.publication_name and outbox.shards override the registered values. The function fails unless it is safe to recover
--- these slots. In particular, it rejects a publication that does not belong to the slot, because the slot would then look
--- undecodable or empty. It does accept a slot that the outbox used earlier and has since left.
+-- Returns the slots of an outbox that recovery should work on. outboxctl recover and the scripts recovery/repair_slot.sql
+-- and recovery/retire_slot.sql call this function first. The result has one JSON object for each shard, with the shard's
+-- slot name, publication and kind of relay. The result is empty if the outbox is not registered. The settings
+-- outbox.slot_name, outbox.publication_name and outbox.shards override the registered values.
+--
+-- The function fails in three cases, in which it would not be safe to recover a slot:
+--
+-- 1. The slot and the publication do not belong to the outbox. If recovery read a slot with the wrong publication, the slot
+--    would look undecodable or empty.
+-- 2. The slot is not a permanent pgoutput slot of this database.
+-- 3. The publication includes another outbox that is not registered. Recovery saves only the events of registered outboxes,
+--    so the events of the other outbox would be lost. To find the registered outboxes, the function reads outbox_registry
+--    in every schema in which the current role owns an installation of Outbox Connect.
+--
+-- For case 1, a slot and a publication normally belong to the outbox only if they are registered for it. However, an outbox
+-- can have left one slot for another, and outbox.slot_name may name the former slot. The function therefore also accepts a
+-- slot and a publication that are not registered for the outbox, if all of these conditions hold:
+--
+-- - The slot exists.
+-- - The publication includes the outbox.
+-- - The slot is not registered with another publication.
 CREATE FUNCTION outbox_recovery_slots(outbox regclass) RETURNS SETOF jsonb
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -9854,6 +12544,25 @@ COMMENT ON FUNCTION outbox_recovery_slots(regclass) IS 'Private: part of the fil
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Sends up to "batch" unpublished rows of an outbox through the slot again, and returns their number. It deletes and
+-- reinserts the rows, with the same IDs, so that the slot delivers them as new inserts. outboxctl recover and the script
+-- recovery/resend.sql call it repeatedly, until it returns 0.
+--
+-- If keep_rows is false, all unpublished rows are sent and then deleted, as TRANSIENT events are. If keep_rows is true, the
+-- rows stay in the table, as RETAINED events do, and only the rows up to the outbox's "baseline" are sent. The baseline is
+-- a value of the column "position", and is stored in the table outbox_marks. The rows above the baseline have already
+-- reached the slot.
+--
+-- The function takes these steps:
+-- 1. It fails if keep_rows is false although a polling relay needs the rows to stay in the table. It also fails if
+--    recovery/retire_slot.sql has taken the slot out of use.
+-- 2. It fails if the outbox has a polling relay and no working slot. Without this check, step 4 would fail, with a hint
+--    that tells the operator to create a slot. That hint would be misleading, because a polling relay does not read a slot.
+-- 3. It deletes the outbox's entry in outbox_marks if a row above the baseline may not have reached the slot after all (see
+--    outbox_discard_stale_marks).
+-- 4. It calls outbox_resend_rows, which sends the rows.
+-- 5. After the last batch, it calls outbox_prune_flags, if the caller may execute that function. outbox_prune_flags deletes
+--    the obsolete entries of outbox_fallback, the table that lists the fallback rows.
 CREATE FUNCTION outbox_resend(
   keep_rows boolean, batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox',
   slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL) RETURNS integer
@@ -9904,10 +12613,19 @@ $function$;
 COMMENT ON FUNCTION outbox_resend(boolean, integer, regclass, name, name, integer) IS
   'Sends up to `batch` unpublished rows through the slot again, with the same IDs and in the order of `position`, and returns their number. Repeat until it returns 0. With keep_rows => true it takes only rows that the slot has not seen; with false it takes all, and deletes them. It refuses unless the slot works. Slot, publication and shards default to the registered ones.';
 
--- Fails if an unpublished row has a position above the outbox's sequence, and lowers a baseline that is above the
--- sequence. The baseline is the position above which the slot has seen every row, so only rows up to the baseline are
--- resent. A resent row takes a new position from the sequence. If that position were not above the baseline, the row would
--- be resent again.
+-- Ensures that a row which outbox_resend sends and keeps is not sent again by the next batch. outbox_resend calls this
+-- function if keep_rows is true.
+--
+-- Each outbox row gets a "position" from the outbox's sequence. The table outbox_marks stores one position as the outbox's
+-- baseline. Every row above the baseline has reached the slot, so only the rows up to the baseline are resent. A resent row
+-- is reinserted, and so gets a new position from the sequence. If the sequence is too low, the new position is not above
+-- the baseline, and the next batch would resend the row again.
+--
+-- The function handles two cases in which the sequence is too low:
+-- - An unpublished row has a position above the sequence's last value. The function fails, with a hint on how to advance
+--   the sequence.
+-- - No such row exists, but the baseline is above the sequence's last value. This means that the sequence was restarted
+--   after the baseline was recorded. The function lowers the baseline to the sequence's last value.
 CREATE FUNCTION outbox_require_sequence_ahead(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -9931,10 +12649,23 @@ $function$;
 
 COMMENT ON FUNCTION outbox_require_sequence_ahead(regclass) IS 'Private: part of outbox_resend.';
 
--- Sends a batch of unpublished rows through the slot by deleting and reinserting them, and returns their number. If
--- keep_rows is false, the reinserted rows are deleted at once, as transient events are. There is no default for keep_rows,
--- so that nobody deletes a retained history by accident. The INSERT sorts the deleted rows first, so all of them are
--- deleted before the first is reinserted, and no ID is in the table twice.
+-- Sends a batch of unpublished rows through the slot by deleting and reinserting them, and returns their number.
+-- outbox_resend calls this function, and the comment on outbox_resend describes the arguments. There is no default for
+-- keep_rows, so that nobody deletes a history of RETAINED events by accident. The function fails unless the slot works. It
+-- skips the events that the relay has stored in outbox_held.
+--
+-- The function takes these steps:
+-- 1. If keep_rows is true, it reads the outbox's baseline from outbox_marks. The slot delivers the rows whose position is
+--    above the baseline, so only the rows up to the baseline are resent. The function locks the outbox's entry in
+--    outbox_marks. The lock also blocks outbox_mark_published, the housekeeping function that marks delivered rows as
+--    published.
+-- 2. It deletes and reinserts the rows in one statement. A row must be deleted before it is reinserted, or its ID would be
+--    in the table twice. The INSERT reads the deleted rows from the CTE "kept". Its ORDER BY makes it read all of them
+--    before it inserts the first one, so the DELETE has finished by then.
+-- 3. If keep_rows is false, it deletes the reinserted rows at once. In this case, step 2 has inserted the rows with
+--    published_at already set, as outbox_write does for a TRANSIENT event.
+-- 4. It checks the slot a second time, because resending large rows takes a while, and the slot may have been lost in the
+--    meantime. If the check fails, the error undoes the whole batch.
 CREATE FUNCTION outbox_resend_rows(keep_rows boolean, batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', shards integer DEFAULT 1)
 RETURNS integer
 LANGUAGE plpgsql
@@ -10029,10 +12760,24 @@ COMMENT ON FUNCTION outbox_resend_rows(boolean, integer, regclass, name, name, i
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Copies the events that a slot holds up to an LSN into their outbox tables. They become fallback rows, which the relay
--- publishes in the order of an LSN that is stored for each row. The variable flag_lsn supplies that LSN. It rises in commit
--- order, and stays below the LSN of the event's commit. The function first restores the safety copies of events that the
--- slot has skipped, because those events are older.
+-- Reads a slot's events up to the LSN "upto", and writes them into their outbox tables as fallback rows. The slot does not
+-- advance. The scripts recovery/repair_slot.sql and recovery/retire_slot.sql call this function before they advance or drop
+-- a slot. "reader" is the role with which the function reads the slot. That role has the REPLICATION privilege.
+--
+-- The function takes these steps:
+-- 1. The slot may have skipped undelivered events, for example because it was recreated. The function restores those events
+--    from their safety copies. It does so first because they are older than the events that the slot still holds.
+-- 2. The function reads the slot's inserts and logical decoding messages. Every slot receives every message of the
+--    database, including those for other slots. The function therefore takes only the messages that OutboxCdcSource would
+--    accept from this slot.
+-- 3. The function stores each event temporarily in outbox_copies, in the form of a safety copy. These temporary copies have
+--    0 in the column "shards", which distinguishes them from the writers' copies.
+-- 4. The function calls outbox_restore_shard, which turns the temporary copies into fallback rows.
+--
+-- Each fallback row has an entry in outbox_fallback. That entry is called a flag, and holds an LSN. The relay publishes
+-- fallback rows in the order of their flags' LSNs. The function computes each event's LSN in the variable flag_lsn. The
+-- value rises from event to event, so the rows are published in commit order. The value also stays below the LSN of the
+-- event's commit record.
 CREATE FUNCTION outbox_restore_events(slot text, publication text, upto pg_lsn, reader name) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -10076,6 +12821,26 @@ COMMENT ON FUNCTION outbox_restore_events(text, text, pg_lsn, name) IS 'Private:
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Turns the safety copies of one shard of an outbox into fallback rows, oldest first, and returns the number of copies that
+-- it has processed. outbox_restore_copies and outbox_restore_events call it.
+--
+-- - "of_shards" is the number of shards, and "of_shard" is the shard's index. outbox_restore_events is a special case. It
+--   reads events from a slot, and stores them as temporary copies that have 0 as both the number of shards and the index.
+--   It then passes 0 for both arguments, so that only those temporary copies are restored.
+-- - "before" is an LSN. Only the copies with a lower LSN are restored.
+-- - "max_rows" limits the call to one batch of at most that many copies. The total size of the batch is limited too, to
+--   about max_rows * 2 KB, which limits the WAL that one call writes. If max_rows is NULL, all selected copies are
+--   restored.
+-- - "flag_lsn" decides when the restored rows are published. Each fallback row has an entry in the table outbox_fallback.
+--   That entry is called a flag, and holds an LSN. The relay publishes the fallback row before any change that the slot has
+--   at or after the flag's LSN. The flags of all restored rows get the LSN flag_lsn. If flag_lsn is NULL, each flag gets
+--   the LSN at which the row's copy was written.
+-- - "slot" is the slot for which the function records a possible gap if it has to drop a copy. A copy is dropped if a
+--   different event has the same ID.
+--
+-- When a large table of copies is restored in batches, the function stores the LSN at which the next batch starts. This LSN
+-- is called the bookmark. Without it, each batch would have to step over the index entries of the copies that earlier
+-- batches have deleted.
 CREATE FUNCTION outbox_restore_shard(
   slot text, outbox regclass, of_shards integer, of_shard integer, before pg_lsn, max_rows integer, flag_lsn pg_lsn) RETURNS bigint
 LANGUAGE plpgsql
@@ -10123,16 +12888,29 @@ $function$;
 COMMENT ON FUNCTION outbox_restore_shard(text, regclass, integer, integer, pg_lsn, integer, pg_lsn) IS
   'Private: restores the copies of one shard before an LSN, oldest first. Each row is due at flag_lsn, or else where it was written.';
 
--- Inserts safety copies into the outbox as fallback rows. It skips an event that is held or spilled, because a second row
--- would change the event's place in the order of delivery. The restored rows get negative positions, so that they come
--- before all rows that writers have left in the table.
+-- Moves a batch of safety copies into the outbox as fallback rows, for outbox_restore_shard. "entry" is the outbox's row in
+-- the registry, and "copies" holds the ctid of each copy. If the outbox already has a row with a copy's event ID, no second
+-- row is inserted. If that row has different content, it is a different event, and the copy counts as dropped. The result
+-- is the number of copies that were dropped because a different event has the same ID.
 --
--- A safety copy is a JSON object with one member per column. In it, to_json has stored the value of an hstore column as a
--- nested object, which the type hstore cannot parse. For such a column, the function appends a second member with the same
--- name and the text form of the value. Of two members with the same name, PostgreSQL
--- uses the last.
+-- Unless the outbox has a polling relay, the function also adds a flag for each row to outbox_fallback, so that the CDC
+-- relay finds the row. The flag gets the LSN "flag_lsn", or the LSN of the copy if flag_lsn is NULL.
 --
--- Errors are raised again with a new message, because the details of the original error contain the event's data.
+-- A safety copy is a JSON object with one member per column. The function first builds the SQL that converts a copy to a
+-- row. Two kinds of column need special handling:
+--
+-- - A column that is missing from the copy gets its default. The defaults of the other columns are not evaluated, because a
+--   default can depend on the writer's session, for example on a setting that the restoring session lacks.
+-- - For an hstore column, to_json has stored the value as a nested object, which the type hstore cannot parse. The function
+--   therefore appends a second member to the copy, with the same key and the text form of the value. This works because
+--   PostgreSQL uses the last of two members that have the same key.
+--
+-- The function then inserts the rows. The restored rows get negative values in the column "position", so that they come
+-- before all rows that writers have left in the table. A held or spilled event is skipped, because it is already in
+-- outbox_held. Inserting it into the outbox as well would change its place in the order of delivery.
+--
+-- If the outbox rejects a row, the function raises the error again with a new message, because the details of the original
+-- error contain the event's data.
 CREATE FUNCTION outbox_restore_batch(entry outbox_registry, copies tid[], flag_lsn pg_lsn) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off SET enable_nestloop = off
@@ -10204,8 +12982,8 @@ $function$;
 COMMENT ON FUNCTION outbox_restore_batch(outbox_registry, tid[], pg_lsn) IS
   'Private: turns safety copies into fallback rows, unless their events are held. Returns how many it dropped, because the table has another event with their ID.';
 
--- Returns the position after which the next restored rows are numbered. Restored rows have negative positions, so this
--- is the highest negative position of an unpublished row, or -2^62 if there is none.
+-- Returns the position after which outbox_restore_batch numbers the next restored rows. Restored rows have negative
+-- positions, so the result is the highest negative position of an unpublished row, or -2^62 if there is no such row.
 CREATE FUNCTION outbox_last_restored_position(outbox regclass) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
@@ -10220,10 +12998,18 @@ $function$;
 
 COMMENT ON FUNCTION outbox_last_restored_position(regclass) IS 'Private: part of outbox_restore_batch.';
 
--- Returns the basis of the bookmark for restoring safety copies. The bookmark is the LSN at which the next batch starts,
--- and it is valid only while its basis stays the same. A transaction that was open at the first pass can add
--- a copy before the bookmark. The basis therefore changes when all those transactions have ended, which causes a second
--- pass.
+-- Returns a text from which outbox_restore_shard can tell whether its bookmark is still safe to use. The bookmark is the
+-- LSN at which the next batch of copies starts. The returned text is called the basis, and is stored with the bookmark. If
+-- the current basis differs from the stored one, the bookmark is ignored. "scope" identifies the outbox and the shard, and
+-- "before" is the LSN below which copies are restored.
+--
+-- Without the basis, a copy that commits late could be missed:
+-- 1. A writer's transaction stores a copy, and is still open when the first batch is restored.
+-- 2. The batches do not see the uncommitted copy, and move the bookmark past its LSN.
+-- 3. The transaction commits. Its copy lies below the bookmark, where no later batch would look.
+--
+-- To prevent this, the basis includes whether all transactions that were open at the first batch have ended. When the last
+-- of them ends, the basis changes. The next batch then ignores the bookmark, starts from the beginning, and finds the copy.
 CREATE FUNCTION outbox_restore_basis(scope text, before pg_lsn) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -10241,9 +13027,16 @@ COMMENT ON FUNCTION outbox_restore_basis(text, pg_lsn) IS 'Private: part of outb
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records that a slot is missing or invalidated, and restores its safety copies to the outbox. Call it before a new slot
--- exists. A new slot would see the inserts of the restored rows, so it would deliver these events
--- a second time, and would have to retain their WAL.
+-- Records a possible gap for a slot that is missing or invalidated, and restores the slot's safety copies to the outbox as
+-- fallback rows. It also deletes the slot's entries in outbox_marks, from which the housekeeping function
+-- outbox_mark_published decides which outbox rows the relay has read from the slot. The result is true if there was
+-- anything to record, restore or delete. "slot" is the slot name without the shard's suffix, and "shards" is the number of
+-- shards.
+--
+-- The script admin/3_slot.sql calls this function before it creates a slot. An administrator who creates a slot by hand
+-- must also call this function first, and must commit that call before creating the slot. The order matters because
+-- restoring a copy inserts a row into the outbox. If the new slot already existed, it would have to retain the WAL of these
+-- inserts. Each restored event would also be delivered twice: as a fallback row, and through the slot.
 CREATE FUNCTION outbox_slot_gone(slot name DEFAULT 'outbox', shards integer DEFAULT 1) RETURNS boolean
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -10268,13 +13061,31 @@ COMMENT ON FUNCTION outbox_slot_gone(name, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records a new slot. For each outbox, it stores in outbox_marks which rows precede the slot, so that those rows are not
--- marked as published when the slot advances. The function updates the registry, through outbox_end_retirement, before
--- outbox_marks. A connector locks the two tables
--- in the same order, so this cannot deadlock with it. The function also restores the safety copies of transactions that
--- were still open while the slot was missing. If the slot replaces an earlier slot of the same name, the function records
--- the LSN at which the new slot begins. The connector then notices if that slot is recreated or advanced before the
--- connector starts.
+-- Records that a slot has been created, and which rows of each outbox precede the slot. The script admin/3_slot.sql calls
+-- this function right after creating a slot, and so must an administrator who creates a slot by hand.
+--
+-- Housekeeping sets published_at in a retained row once the slot has advanced past that row. That would be wrong for a row
+-- that was written before the slot was created, because the slot never delivers such a row. For each outbox, this function
+-- therefore stores in outbox_marks which rows precede the slot. This information is called the outbox's "marks". Marks are
+-- valid only for the server, slot, publication and number of shards for which they were recorded. The function returns the
+-- number of outboxes for which it has recorded marks.
+--
+-- "slot" and "publication" are the names without the shard's suffix, and "shards" is the number of shards. Pass true as
+-- "only_without_marks" to call the function for a slot that is not new. The function then records marks only for the
+-- outboxes that have no valid marks, such as an outbox that was added to the publication later.
+--
+-- The function takes these steps:
+-- 1. It records that the slot can be decoded with the publication, if that is certain (see outbox_prove_slot).
+-- 2. It calls outbox_end_retirement (see below), so that writers use the new slot if an earlier one was taken out of use.
+--    That call updates outbox_registry, and must come before any change to outbox_marks. A connector also locks
+--    outbox_registry before outbox_marks, so the opposite order could deadlock.
+-- 3. It restores the remaining safety copies. The recovery of a lost slot has already restored the committed copies. But a
+--    transaction that was open while the slot was missing may have committed more copies since then.
+-- 4. If the slot is a replacement for an earlier slot of the same name, it records the LSN at which the new slot begins.
+--    When the connector starts, that LSN shows whether the slot has been recreated or advanced in the meantime.
+-- 5. It records the marks of each outbox in the publication. It skips an outbox whose number of shards is being changed.
+--    Such an outbox has marks for another number of shards. The slots of the old shards are still being read, so those
+--    marks must stay. outbox_change_shards takes them over when it switches the outbox to the new shards.
 CREATE FUNCTION outbox_slot_made(slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', only_without_marks boolean DEFAULT false, shards integer DEFAULT 1) RETURNS integer
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -10329,6 +13140,13 @@ $function$;
 COMMENT ON FUNCTION outbox_slot_made(name, name, boolean, integer) IS
   'Records which rows precede a new slot, so that they are not marked as published when it advances. If you create a slot without admin/3_slot.sql, call it right afterwards. For an existing slot, only_without_marks starts marking for outboxes that have joined it. Returns the number of outboxes.';
 
+-- Lets writers rely on a slot again after it was retired. The script recovery/retire_slot.sql retires a slot: it sets
+-- outbox_registry.retired_after, so that writers leave every event in the outbox table, and it drops the slot.
+-- outbox_slot_made calls this function once a new slot exists. For each outbox whose slots work, the function clears
+-- retired_after and regenerates the write functions.
+--
+-- If no outbox of the slot has retired_after set, the function returns before it takes the advisory lock. Taking the lock
+-- needlessly could deadlock with a connector that is registering several outboxes.
 CREATE FUNCTION outbox_end_retirement(slot text, shard_count integer) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -10357,9 +13175,11 @@ COMMENT ON FUNCTION outbox_end_retirement(text, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Fails unless the batch is at least 1 and the table is an outbox. "batch" and "outbox" are the arguments of the same names
--- that the user has given to a public function. "called" is the name of the public function that the user has called, which
--- error messages show.
+-- Fails unless "batch" is at least 1 and "outbox" is an outbox table. The housekeeping functions and other public functions
+-- call it to validate the arguments that a user has given them.
+--
+-- "batch" is the maximum number of rows that the public function may process in one call. A function that has no such
+-- argument passes 1. "called" is the name of the public function, which the error messages show.
 CREATE FUNCTION outbox_check_arguments(called text, batch integer, outbox regclass) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp
@@ -10384,6 +13204,26 @@ COMMENT ON FUNCTION outbox_check_arguments(text, integer, regclass) IS 'Part of 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Creates an outbox table with its write functions, adds it to outbox_registry, and returns the table. For an outbox that
+-- is already registered, it changes the slot, the publication or the number of shards. Administrators call it, as do
+-- functions such as outbox_create_partitioned and outbox_change_shards. It does not create the slot or the publication.
+--
+-- 1. It takes an advisory lock. Without the lock, two concurrent calls would both find no table, and both would try to
+--    create it.
+-- 2. It replaces omitted arguments with the registered values. For a new outbox, the slot and the publication are both
+--    named "outbox" by default, and there is one shard.
+-- 3. It checks the names, and creates the table unless the table exists.
+-- 4. It inserts or updates the registry's row.
+-- 5. It generates the write functions. For a new outbox, it also warns about unexpected privileges.
+--
+-- A connector records in the registry whether it reads logical decoding messages. After a change of the slot, the
+-- publication or the number of shards, no connector has registered for the new values yet. It is then unknown whether such
+-- messages will be read. Step 4 therefore also makes these changes to the registry's row:
+--
+-- - If "relay" is "cdc", it becomes "unknown".
+-- - messages_until becomes a time at most one day ahead. The write functions write logical decoding messages only while
+--   that column is infinity, so they stop writing them. Open transactions can still commit messages, and the relay accepts
+--   the messages that are committed up to the stored time.
 CREATE FUNCTION outbox_create(
   schema_name text, table_name text, slot_name text DEFAULT NULL, publication_name text DEFAULT NULL,
   shards integer DEFAULT NULL
@@ -10430,6 +13270,10 @@ COMMENT ON FUNCTION outbox_create(text, text, text, text, integer) IS
   'Creates and registers an outbox with its write functions, or changes the slot, publication or shard count of an existing one. Names are unquoted, and the table name has at most 56 bytes. Omitted arguments keep their registered values; for a new outbox they are `outbox`, `outbox` and 1. Owner and privileges stay. It does not move events out of a previous slot.';
 
 -- Fails unless the table name, the slot name, the publication name and the number of shards are valid for an outbox.
+-- outbox_create calls it.
+--
+-- With several shards, the name of each shard's slot and publication ends with the shard's index. The last shard has the
+-- highest index and therefore the longest names, so the function checks the length of those names.
 CREATE FUNCTION outbox_check_names(table_name text, slot_name text, publication_name text, shards integer) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -10475,13 +13319,19 @@ $function$;
 
 COMMENT ON FUNCTION outbox_check_names(text, text, text, integer) IS 'Private: part of outbox_create.';
 
--- Creates an empty copy of a table, and returns it. If a table of that name exists, the function checks that it is an
--- outbox with a trusted owner, and returns the existing table instead.
+-- Creates an empty copy of the table "original", and returns the copy. outbox_create calls it, and passes the table
+-- "outbox" that the migrations have created.
 --
--- The existing table can be an outbox of ours, perhaps partitioned or with further columns, or it can be an unrelated
--- table. The write functions run with the privileges of its owner, so the owner must be the current user or the owner of
--- the original table. Only the first nine columns of the original are compared, because any later columns were added by the
--- service.
+-- If a table with the requested name exists, the function returns that table instead. The existing table can be an outbox
+-- of this installation, perhaps partitioned or with further columns, or it can be somebody's unrelated table. The function
+-- therefore first checks that the existing table meets these conditions:
+--
+-- 1. Its owner is the current user or the owner of the original table. The write functions run with the privileges of the
+--    table's owner, so only these two roles are trusted. The function's body calls such a role "one of us".
+-- 2. It has the first nine columns of the original table, which are the standard columns of an outbox. Any further columns
+--    of the original table were added by a service for its own use, so the existing table does not need them.
+-- 3. It has those CHECK constraints of the original table whose names begin with "outbox_".
+-- 4. It is a logged table.
 CREATE FUNCTION outbox_create_table(original regclass, schema_name text, table_name text) RETURNS regclass
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -10557,6 +13407,8 @@ COMMENT ON FUNCTION outbox_create_table(regclass, text, text) IS 'Part of outbox
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns an outbox's row of outbox_registry, or NULL if the table is not registered. Other functions and the scripts in
+-- admin/ use it to look up the outbox's slot, publication and kind of relay.
 CREATE FUNCTION outbox_entry(outbox regclass) RETURNS outbox_registry
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -10568,8 +13420,11 @@ COMMENT ON FUNCTION outbox_entry(regclass) IS 'Private: the registry''s row of a
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns whether a relation is an outbox that rows can be written to: a table with the outbox's columns, and not a
--- view or a partition.
+-- Returns whether a relation is an outbox that rows can be written to. It must be a table with the nine standard columns of
+-- an outbox, and must not be a view or a partition. The function does not check whether the table is registered.
+--
+-- The housekeeping functions use it to check their arguments. Queries of outbox_registry use it to skip the rows of tables
+-- that have been dropped.
 CREATE FUNCTION outbox_is_outbox(outbox regclass) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp
@@ -10590,6 +13445,33 @@ COMMENT ON FUNCTION outbox_is_outbox(regclass) IS 'Part of the housekeeping func
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Records which kind of relay publishes an outbox's events, and regenerates the write functions so that they store events
+-- in a form that this relay can read. A relay calls this function when it registers, and an operator calls it to switch
+-- between CDC and polling.
+--
+-- "relay" is one of these values:
+-- - cdc: the connector OutboxCdcSource reads the outbox.
+-- - polling: a polling relay reads the outbox.
+-- - switching: the outbox is moving from one kind of relay to the other. The registration of a relay never ends this state.
+--   Only an operator ends it, by calling this function with another value.
+-- - unknown: no relay has registered, or Debezium's PostgresConnector reads the outbox.
+--
+-- "messages" is true if the relay reads logical decoding messages. NULL keeps the current setting if the kind of relay
+-- stays the same, and means false if the kind changes.
+--
+-- The function takes three steps:
+--
+-- 1. It refuses to hand the outbox to the polling relay while outbox_held has events of that outbox, because only
+--    OutboxCdcSource sends those events.
+-- 2. It updates the registry, and regenerates the write functions. Suppose that the old write functions wrote logical
+--    decoding messages, and the new ones do not. Open transactions can still commit messages that the old functions wrote.
+--    This function therefore stores a deadline in the registry's column messages_until, which lets the relay accept
+--    messages for up to one more day.
+-- 3. It cleans up each of this outbox's slots that OutboxCdcSource has left. The connector counts as having left a slot if
+--    every outbox of the slot has the relay "polling" or "unknown". The function makes writers stop storing safety copies
+--    for such a slot. It also deletes the connector's records of the slot, which are its heartbeats and its values in
+--    outbox_slots. Old heartbeats would make the slot look stalled. The values in outbox_slots include the connector's last
+--    confirmed LSN. If the slot later advanced beyond that LSN, it would look as if the slot had skipped WAL.
 CREATE FUNCTION outbox_set_relay(relay text, messages boolean DEFAULT NULL, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -10645,9 +13527,14 @@ COMMENT ON FUNCTION outbox_set_relay(text, boolean, regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the row filter of a shard's publication, in the form in which PostgreSQL prints it, or NULL if a single shard
--- publishes all rows. The sign bit of the hash is cleared, because mod would return a negative shard number for a negative
--- hash. admin/2_publication.sql must use the same expression.
+-- Returns the row filter that a shard's publication must have, or NULL if a single shard publishes all rows. "shards" is
+-- the number of shards, and "shard" is an index that starts at 0. The view outbox_shards shows the result. The result is
+-- written exactly as PostgreSQL prints a filter, so that it can be compared with the publication's actual filter when the
+-- publication is checked.
+--
+-- The filter selects rows by a hash of the aggregate ID. It clears the sign bit of the hash, because mod would return a
+-- negative shard index for a negative hash. The script admin/2_publication.sql creates the publications, and must use the
+-- same expression.
 CREATE FUNCTION outbox_shard_filter(shards integer, shard integer) RETURNS text
 LANGUAGE sql IMMUTABLE
 SET search_path = pg_catalog, pg_temp
@@ -10661,9 +13548,11 @@ COMMENT ON FUNCTION outbox_shard_filter(integer, integer) IS 'Returns the row fi
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Appends the number of shards and the shard's index to a name, unless there is only one shard. Because the names contain
--- the number of shards, the slots and publications for a new number of shards can be created while the current slots are
--- still being read.
+-- Returns the name of a shard's slot or publication, given the name that is registered for the outbox. With one shard, the
+-- name stays unchanged. With several shards, the function appends their number and the shard's index, as in outbox_4_0.
+--
+-- Because the names contain the number of shards, the slots and publications for a new number of shards can be created
+-- while the current slots are still being read.
 CREATE FUNCTION outbox_shard_name(name text, shards integer, shard integer) RETURNS text
 LANGUAGE sql IMMUTABLE STRICT
 SET search_path = pg_catalog, pg_temp
@@ -10676,10 +13565,19 @@ COMMENT ON FUNCTION outbox_shard_name(text, integer, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Creates the trigger that replays a row whose published_at is set to NULL, unless the trigger exists. It is an AFTER
--- trigger with a condition, so that marking a row as published neither locks the row again nor calls a function. The
--- function first takes a lock that blocks no writer, and that makes PostgreSQL cancel an autovacuum of the table. Writers
--- do queue behind the lock request of CREATE TRIGGER, so that request times out after 200 ms.
+-- Creates the trigger outbox_replay on an outbox table, unless the trigger exists. When an UPDATE sets a row's published_at
+-- back to NULL, that trigger causes the row to be replayed, which means published again. This function runs whenever
+-- outbox_regenerate generates the outbox's write functions.
+--
+-- Most updates of published_at mark a row as published, and the trigger must not slow those updates down. Its WHEN
+-- condition therefore keeps them from calling the trigger's function. For the same reason, it is an AFTER trigger: a BEFORE
+-- trigger would make PostgreSQL lock the row an extra time.
+--
+-- outbox_create_replay_trigger takes two locks on the table:
+-- 1. It first requests a SHARE UPDATE EXCLUSIVE lock. That request makes PostgreSQL cancel an autovacuum of the table, and
+--    it blocks no writer while it waits.
+-- 2. CREATE TRIGGER then requests a stronger lock. Writers do queue behind that second request, so it times out after 200
+--    ms.
 CREATE FUNCTION outbox_create_replay_trigger(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -10700,8 +13598,15 @@ $function$;
 
 COMMENT ON FUNCTION outbox_create_replay_trigger(regclass) IS 'Private: part of outbox_regenerate.';
 
--- Adds an outbox row to the table outbox_unmarked when its published_at is set to NULL. The rows are not replayed at once,
--- because an UPDATE visits rows in any order. Another trigger sends them at commit, in the order of their positions.
+-- Notes that an outbox row has to be replayed, by listing the row in the table outbox_unmarked. A row is "unmarked" when an
+-- UPDATE sets its published_at back to NULL. The trigger outbox_replay calls this function for each such row.
+--
+-- The function does not replay the row at once, because an UPDATE visits rows in any order. At commit, the trigger function
+-- outbox_replay_unmarked sends all listed rows in the order of the column "position".
+--
+-- The function fails if the relay cannot publish the row's event, for example because the payload is binary and the relay
+-- supports only text. It lists nothing for an outbox with a polling relay, because that relay finds unpublished rows by
+-- itself.
 CREATE FUNCTION outbox_note_unmarked() RETURNS trigger
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -10722,6 +13627,10 @@ COMMENT ON FUNCTION outbox_note_unmarked() IS 'Private: collects the rows whose 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns whether an outbox has a running replay. A replay takes events that are still in the outbox table, and publishes
+-- them again. If "row_position" is given, the function instead returns whether the replay has yet to send the row with this
+-- value in the column "position". outbox_cleanup calls the function, so that it does not delete rows that a replay still
+-- needs.
 CREATE FUNCTION outbox_is_replaying(outbox regclass, row_position bigint DEFAULT NULL) RETURNS boolean
 LANGUAGE plpgsql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -10739,7 +13648,10 @@ COMMENT ON FUNCTION outbox_is_replaying(regclass, bigint) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns whether a row that was created in this period still waits in the replay queue.
+-- Returns whether a running replay still has to send a row that was created in a given period. A replay is an operator's
+-- request to publish retained events again. The period runs from "starts" up to, but not including, "ends".
+-- outbox_drop_partitions calls this function with the period of each daily partition, and keeps the partition if the result
+-- is true.
 CREATE FUNCTION outbox_is_replaying_day(outbox regclass, starts timestamptz, ends timestamptz) RETURNS boolean
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -10752,6 +13664,9 @@ COMMENT ON FUNCTION outbox_is_replaying_day(regclass, timestamp with time zone, 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Cancels an outbox's running replay, which publishes retained events again (see outbox_replay_start). It removes the
+-- unsent events from the replay's queue and returns their number, or returns 0 if no replay is running. Operators call it,
+-- directly or with "outboxctl replay --cancel".
 CREATE FUNCTION outbox_replay_cancel(outbox regclass DEFAULT 'outbox') RETURNS bigint
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -10773,6 +13688,8 @@ COMMENT ON FUNCTION outbox_replay_cancel(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Fails if an outbox's retained events cannot be replayed (published again) now. The error contains the reason that the
+-- function outbox_replay_obstacle returns. outbox_replay_start and outbox_replay_step call this check.
 CREATE FUNCTION outbox_replay_check(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -10793,6 +13710,14 @@ COMMENT ON FUNCTION outbox_replay_check(regclass) IS 'Private: raises outbox_rep
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Fails if the outbox's relay cannot publish ("carry") one of the events with these IDs. outbox_replay_step and
+-- outbox_note_unmarked call this function for the events that they replay. To replay an event means to publish it again.
+--
+-- The function checks only the events that have the header __connect.outbox.payload. Binary events and tombstones have that
+-- header. So does every event that names its own topic instead of using the topic of its aggregate type. The function fails
+-- for an event with that header in two cases:
+-- - The relay does not support binary payloads and tombstones.
+-- - The event names its own topic, and the relay's setting explicit.topics does not list that topic.
 CREATE FUNCTION outbox_replay_check_payloads(outbox regclass, ids uuid[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -10828,9 +13753,16 @@ COMMENT ON FUNCTION outbox_replay_check_payloads(regclass, uuid[]) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Selects the events for a replay, which publishes retained events again. It leaves out the rows that the relay has yet to
--- send from the table, and the copies of
--- rows that an earlier replay has inserted for the polling relay.
+-- Selects the events for a replay, which publishes retained events again. outbox_replay_start queues the selected events,
+-- and "outboxctl replay" also calls this function directly. A replay adds headers to each event. The result column "fits"
+-- is false if the event is so large that the outbox's size limit leaves no room for those headers.
+--
+-- The function leaves out these rows:
+-- - Rows that the relay has yet to send from the table. Under CDC these are the fallback rows, and under polling they are
+--   all unpublished rows.
+-- - Copies that an earlier replay has made. With the polling relay, a replay works by inserting a copy of each selected
+--   row. Such a copy has the header __outbox.eventId.
+-- - Parked events that an operator has discarded, unless the argument "ids" names them.
 CREATE FUNCTION outbox_replay_events(
   ids uuid[] DEFAULT NULL, aggregate_type text DEFAULT NULL, aggregate_id text DEFAULT NULL, event_type text DEFAULT NULL,
   since timestamptz DEFAULT NULL, until timestamptz DEFAULT NULL, outbox regclass DEFAULT 'outbox')
@@ -10858,8 +13790,10 @@ COMMENT ON FUNCTION outbox_replay_events(uuid[], text, text, text, timestamp wit
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns whether an event is small enough to be replayed. The limit is below that of the constraint
--- outbox_key_and_headers_size, to leave room for the headers that a replay adds.
+-- Returns whether an event is small enough for a replay, which publishes the event again with additional headers such as
+-- outboxReplayId. The outbox table's constraint outbox_key_and_headers_size limits the total size of the aggregate ID, the
+-- event type and the headers. This function applies a lower limit to that size, to leave room for the additional headers.
+-- outbox_replay_events and outbox_replay_through_slot call this function.
 CREATE FUNCTION outbox_replay_fits(aggregate_id text, event_type text, headers jsonb) RETURNS boolean
 LANGUAGE sql STABLE
 RETURN pg_catalog.octet_length(aggregate_id) + pg_catalog.octet_length(event_type) + pg_catalog.octet_length(headers::text) <= 64000;
@@ -10869,6 +13803,11 @@ COMMENT ON FUNCTION outbox_replay_fits(text, text, jsonb) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the reason why an outbox's retained events cannot be replayed (published again) now, or NULL if they can. The
+-- text is worded to follow "because". The replay functions and "outboxctl replay" call it.
+--
+-- A polled outbox can always be replayed. Under CDC, the replayed events pass through the slot, so the slot must work and
+-- must not have been retired (given up on purpose).
 CREATE FUNCTION outbox_replay_obstacle(outbox regclass DEFAULT 'outbox') RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -10891,6 +13830,16 @@ COMMENT ON FUNCTION outbox_replay_obstacle(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Starts a replay, and returns the replay's ID. A replay takes events that are still in the outbox table, and publishes
+-- them again. Operators call this function, directly or with "outboxctl replay". The function only adds the selected events
+-- to outbox_replay_queue. The caller must then call outbox_replay_step repeatedly to send them.
+--
+-- The arguments from "ids" to "until" select the events, as in outbox_replay_events. "label" is only stored in
+-- outbox_replays. A consumer's inbox normally skips a replayed event as a duplicate. If "for_consumer" names a consumer,
+-- that consumer applies the events once more, and all other consumers still skip them.
+--
+-- outbox_cleanup does not delete rows that are in the queue, but it cannot see the new entries before this transaction
+-- commits. The function therefore takes an advisory lock that makes outbox_cleanup wait until then.
 CREATE FUNCTION outbox_replay_start(
   ids uuid[] DEFAULT NULL, aggregate_type text DEFAULT NULL, aggregate_id text DEFAULT NULL, event_type text DEFAULT NULL,
   since timestamptz DEFAULT NULL, until timestamptz DEFAULT NULL, outbox regclass DEFAULT 'outbox',
@@ -10941,6 +13890,19 @@ COMMENT ON FUNCTION outbox_replay_start(uuid[], text, text, text, timestamp with
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Sends the next batch of an outbox's running replay. A replay publishes retained events again, and outbox_replay_queue
+-- lists the events that it still has to send (see outbox_replay_start). The function returns the number of events that it
+-- took off that queue. The caller, usually "outboxctl replay", commits and calls the function again until it returns 0.
+--
+-- The function takes these steps:
+-- 1. It locks the replay's row in outbox_replays. Concurrent callers therefore take turns, and the events stay in order.
+-- 2. It takes up to "batch" events off the queue, in the order of the column "position", and checks that the relay can
+--    publish them.
+-- 3. It hands the events to the relay, by inserting them into the outbox again. Each event gets the header outboxReplayId.
+--    If the replay is for one consumer, each event also gets the header outboxReplayFor.
+-- 4. It checks that a replay is still possible, and fails if it is not. The check comes after step 3, because the slot can
+--    be lost while that step inserts large rows.
+-- 5. It updates the replay's count of sent events, and marks the replay as completed if the queue is empty.
 CREATE FUNCTION outbox_replay_step(batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox') RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -10987,9 +13949,22 @@ $function$;
 COMMENT ON FUNCTION outbox_replay_step(integer, regclass) IS
   'Hands up to `batch` queued events to the relay, in the order of `position`, and returns how many it took off the queue. Commit, and repeat until it returns 0.';
 
--- Replays rows for the polling relay by inserting copies of them. Under CDC, a replay deletes, reinserts and restores the
--- rows within one transaction. That method would not work here, because the polling relay reads only committed rows, and
--- would see no change. The relay takes the IDs and the creation time of each original from the headers of its copy.
+-- Replays rows for the polling relay by inserting unpublished copies of them, and returns the number of copies.
+-- outbox_replay_step calls it. "ids" and "times" hold the ID and the created_at of each row, and "added" holds the headers
+-- to add.
+--
+-- A replay for the CDC relay needs no copies. In one transaction, it deletes the rows, reinserts them with the added
+-- headers, and restores their original headers. The CDC relay then reads the inserts from the WAL. That method would not
+-- work for the polling relay, which reads only committed rows and would see no change.
+--
+-- Each copy gets a new row ID. The function generates one UUIDv7, and replaces its last eight hexadecimal digits with a
+-- counter. Such consecutive IDs are cheaper to generate and to index than random IDs.
+--
+-- The relay still publishes the event with the original's IDs and creation time. It reads them from the copy's headers:
+-- - __outbox.eventId holds the original's row ID, for the Kafka header eventId.
+-- - __outbox.id holds the value for the Kafka header "id". That is also the original's row ID, unless the original has its
+--   own header __outbox.id.
+-- - __outbox.createdAt holds the original's creation time.
 CREATE FUNCTION outbox_replay_as_copies(outbox regclass, ids uuid[], times timestamptz[], added jsonb) RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -11024,10 +13999,21 @@ COMMENT ON FUNCTION outbox_replay_as_copies(regclass, uuid[], timestamp with tim
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Replays rows through the slot. The slot carries only inserts, so the function deletes the rows and inserts them again
--- with the added headers. It then restores their original headers with an update. Other transactions see no change, and
--- every version of the connector sends the events with their original IDs. The INSERT sorts the deleted rows first, so all
--- of them are deleted before the first is reinserted.
+-- Makes the CDC relay publish the given outbox rows again, which is called a replay. Returns the number of rows.
+-- outbox_replay_step and outbox_replay_unmarked call it. "ids" and "times" hold the ID and the created_at of each row.
+-- "added" holds the headers that mark an event as replayed, such as outboxReplayId.
+--
+-- The relay publishes only the inserts that it reads from the slot, so each row has to be inserted again:
+-- 1. One statement deletes the rows, and reinserts them with the added headers. The INSERT sorts the deleted rows by
+--    "position". That sort has to read all its input first, so all rows are deleted before the first is reinserted.
+-- 2. An UPDATE gives the rows their original headers back. The relay still publishes the added headers, because it reads
+--    the insert from the WAL. The function fails if the UPDATE does not find every row.
+--
+-- The outbox limits the size of a row's headers. If a row has no room for the added headers (see outbox_replay_fits), step
+-- 1 reinserts that row with its original headers only.
+--
+-- The rows end up as they were, so other transactions see no change. The relay reads ordinary inserts with the original
+-- event IDs, so the replay works with every version of the connector.
 CREATE FUNCTION outbox_replay_through_slot(outbox regclass, ids uuid[], times timestamptz[], added jsonb) RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -11080,10 +14066,23 @@ COMMENT ON FUNCTION outbox_replay_through_slot(regclass, uuid[], timestamp with 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Publishes the rows again whose published_at this transaction has set to NULL, and which are listed in outbox_unmarked.
--- The trigger runs at commit, once for each listed row. The first call handles all rows of the outbox, so the later calls
--- find nothing to do. Rows that are older than the slot are marked as published here, because outbox_mark_published never
--- marks such rows. outbox_mark_published marks the other replayed rows once the slot has confirmed this commit.
+-- Replays (publishes again) the outbox rows whose published_at this transaction has set to NULL. outbox_note_unmarked has
+-- collected those rows in the table outbox_unmarked. That table has a deferred trigger, which calls this function at
+-- commit, once for each collected row. The first call takes all collected rows of the outbox, and the later calls find
+-- nothing to do.
+--
+-- If the slot works, the function deletes and reinserts the rows, so that the relay reads them from the slot again.
+-- Afterwards, each row has to be marked, which means that its published_at is set again. Who marks a row depends on the
+-- outbox's baseline. The baseline is a value of the column "position", which outbox_baseline returns.
+-- - A row above the baseline was written after the slot was created. The housekeeping function outbox_mark_published marks
+--   the row once the slot has confirmed this commit.
+-- - A row at or below the baseline may be older than the slot, so outbox_mark_published never marks it. This function
+--   therefore marks the row itself.
+--
+-- If the rows cannot be sent through the slot, the outcome depends on the kind of relay in outbox_registry:
+-- - The kind "unknown" means that no relay has registered, or that Debezium's PostgresConnector reads the outbox. The
+--   function then leaves the rows as they are.
+-- - With any other kind, the function turns the rows into fallback rows.
 CREATE FUNCTION outbox_replay_unmarked() RETURNS trigger
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -11125,9 +14124,25 @@ COMMENT ON FUNCTION outbox_replay_unmarked() IS 'Private: replays the collected 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Stores the spilled changes of a slot in outbox_held. Each row of that table must belong to an outbox, so a change that
--- names no outbox is stored under one of the slot's outboxes (default_outbox). outbox_cdc_hold does the same for held
--- events.
+-- Stores a batch of spilled changes in outbox_held. A change is an insert or a logical decoding message that "outboxctl
+-- spill" has read from the slot. That command calls this function, and must call outbox_cdc_spill_confirm at the end of the
+-- same transaction.
+--
+-- Each array except "relations" has one element per change:
+-- - "outboxes" holds the OID of the change's table, or 0 if the change belongs to no registered outbox.
+-- - "ids", "lsns" and "transactions" hold the event ID, the LSN and the transaction ID.
+-- - "micros" holds the commit time in microseconds since 1970. For 0, the current time is stored.
+-- - "changes" holds the pgoutput message with the change itself.
+-- - "relation_numbers" holds an index into "relations", which contains the pgoutput messages that describe the tables.
+--
+-- Each row of outbox_held must belong to an outbox. If a change has 0 in "outboxes", it is therefore stored under one of
+-- the slot's outboxes (default_outbox). outbox_cdc_hold does the same for held events.
+--
+-- The changes get consecutive numbers in the column outbox_held.place, which records their order.
+--
+-- The column outbox_spills.relay_session identifies the only connection of the relay that may read the spilled changes. The
+-- function clears that column. A connector that connected to the slot before this spill therefore has to reconnect before
+-- it can read any more spilled changes.
 CREATE FUNCTION outbox_cdc_spill(slot text, outboxes bigint[], ids text[], lsns bigint[], transactions bigint[], micros bigint[],
   relation_numbers integer[], relations bytea[], changes bytea[]) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
@@ -11157,13 +14172,24 @@ COMMENT ON FUNCTION outbox_cdc_spill(text, bigint[], text[], bigint[], bigint[],
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records how far a spill has read a slot, before the spill confirms that LSN to the slot. The function locks the slot's
--- row in outbox_spills, and then checks that the spill still holds the slot. If a connector had taken the
--- slot back, that connector would not notice the newly spilled changes.
+-- Records how far "outboxctl spill" has read a slot. The command reads changes from the slot, and stores them in a table.
+-- It calls this function at the end of each transaction in which it stores changes, and afterwards confirms "lsn" to the
+-- slot. "sender" is the process ID of the WAL sender through which the command reads the slot. "end_lsn", "transaction_id"
+-- and "micros" describe the last transaction that the command has read from the slot and spilled. They are that
+-- transaction's end LSN, its ID and its commit time in microseconds.
 --
--- outbox_reads records what the connector has read from each outbox. Such a row applies only while its relay_lsn, the
--- highest confirmed LSN, equals that in outbox_slots. A spill does not change what the
--- connector has read, so the function updates relay_lsn in both tables.
+-- The function takes these steps:
+-- 1. It stores those three values in the slot's row of outbox_spills. The update locks that row.
+-- 2. With that row locked, it checks that the command is still connected to the slot, and fails otherwise. If the command
+--    has lost its connection, a connector may already be reading the slot again. That connector would not notice the newly
+--    spilled changes.
+-- 3. It raises outbox_slots.relay_lsn to "lsn". That column holds the highest LSN that the connector or a spill has
+--    confirmed. If the slot is ahead of the column's old value, the slot was recreated or another program has advanced it.
+--    In that case, the function first records a possible gap.
+-- 4. It keeps the slot's rows in outbox_reads in effect. That table records how far the connector has read each outbox, and
+--    a spill does not change what the connector has read. However, each row has its own column relay_lsn, and the row is
+--    ignored if that column differs from outbox_slots.relay_lsn. Step 3 has just changed outbox_slots.relay_lsn, so the
+--    function writes the new value into each row that had the old value.
 CREATE FUNCTION outbox_cdc_spill_confirm(slot text, sender integer, lsn pg_lsn, end_lsn bigint, transaction_id bigint, micros bigint) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -11191,6 +14217,28 @@ COMMENT ON FUNCTION outbox_cdc_spill_confirm(text, integer, pg_lsn, bigint, bigi
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Records whether the connector OutboxCdcSource can send the spilled changes of a slot, and returns the slot's state of
+-- spilling. The spilled changes are those that "outboxctl spill" has moved from the slot to the table outbox_held.
+--
+-- A "session" is one connection of the connector to the slot. The connector calls this function whenever it begins a
+-- session, and also with each heartbeat. Only one session may read the spilled changes, and a call for a new session makes
+-- that session the reader.
+--
+-- Arguments:
+-- - "session" is the ID of the new session. A heartbeat passes NULL, which keeps the current reader.
+-- - "refusal" is the reason why the connector's configuration rules out spilling, or NULL if spilling is allowed.
+-- - "stored_micros" identifies the offset that Kafka Connect has stored for the connector. It is the commit time in that
+--   offset, in microseconds since 1970.
+--
+-- Results:
+-- - "is_offset_stale" is true if the connector must not conclude from the stored offset that the spilled changes were sent.
+--   Suppose that a session begins while spilled changes are still waiting, and that the stored offset is X. This function
+--   then records X as stale. The result is true in this session and in later ones, until Connect stores a different offset.
+-- - "inherited_until" is the number (outbox_held.place) of the last change that was spilled before the database moved to
+--   another PostgreSQL cluster. The LSNs of the changes up to this number belong to the old cluster's WAL. The value
+--   matters only after such a move.
+-- - "end_lsn", "transaction_id" and "micros" are the end LSN, the ID and the commit time of the last spilled transaction.
+--   "end_lsn" is NULL if that LSN lies beyond the end of this server's WAL.
 CREATE FUNCTION outbox_cdc_spill_reader(slot text, session uuid, refusal text, stored_micros bigint,
   OUT is_offset_stale boolean, OUT inherited_until bigint, OUT end_lsn bigint, OUT transaction_id bigint, OUT micros bigint)
 LANGUAGE sql VOLATILE SECURITY DEFINER
@@ -11217,6 +14265,17 @@ COMMENT ON FUNCTION outbox_cdc_spill_reader(text, uuid, text, bigint) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Tells "outboxctl spill" which changes it has already moved from a slot into the table outbox_held. All results are NULL
+-- if the slot has no row in outbox_spills.
+--
+-- - "first_place" is the sequence number (outbox_held.place) of the first spilled change that is still waiting for the
+--   relay, or NULL if none is waiting.
+-- - "end_lsn", "transaction_id" and "micros" are the end LSN, the ID and the commit time (in microseconds) of the last
+--   spilled transaction. "end_lsn" is NULL if the stored LSN lies beyond the end of this server's WAL.
+--
+-- If "is_check" is true, the function also sets outbox_spills.checked_at to the current time. It skips that update if
+-- another transaction has locked the row. "outboxctl doctor" reads the column to learn whether "outboxctl spill" has
+-- checked the slot recently.
 CREATE FUNCTION outbox_cdc_spill_state(slot text, is_check boolean,
   OUT first_place bigint, OUT end_lsn bigint, OUT transaction_id bigint, OUT micros bigint)
 LANGUAGE sql VOLATILE SECURITY DEFINER
@@ -11236,10 +14295,25 @@ COMMENT ON FUNCTION outbox_cdc_spill_state(text, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Deletes the spilled changes that the relay has delivered or held. The changes of a transaction that share an LSN are
--- deleted either all or not at all, because the connector's offset
--- identifies such a change by its number among them. Delivered retained rows that are older than the slot are marked as
--- published here. outbox_mark_published never marks such rows, so they would otherwise be reported as missed.
+-- Deletes a range of a slot's spilled changes from outbox_held. A change is an event or a heartbeat. The connector
+-- OutboxCdcSource calls this function after it has delivered those changes, or has stored them again as parked or held
+-- events.
+--
+-- The column "place" numbers the spilled changes in the order in which the slot has sent them. These numbers are negative.
+-- The range consists of the places that are greater than the argument "after", and at most the argument "upto". The
+-- function returns the end of the range that it actually deleted, and the number of deleted events, not counting
+-- heartbeats. It takes three steps:
+--
+-- 1. It lowers "upto" if the range would otherwise split a group of changes that have the same transaction and LSN. Such a
+--    group must be deleted together, because the connector's offset identifies a change by its number within the group.
+--    Suppose that the group consists of A, B and C, and that the offset refers to the second change, B. If only A were
+--    deleted, the second change would be C, so the offset would refer to the wrong change.
+-- 2. It deletes the changes.
+-- 3. It sets published_at in the outbox rows of some delivered RETAINED events. Normally the housekeeping function
+--    outbox_mark_published does that. But that function skips the rows whose position is at most outbox_marks.baseline,
+--    because they may have been written before the current slot was created. A skipped row would be reported as missed,
+--    although its event has been delivered. This step therefore marks the delivered rows that outbox_mark_published would
+--    skip.
 CREATE FUNCTION outbox_cdc_spilled_delete(slot text, after bigint, INOUT upto bigint, OUT events bigint)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
@@ -11281,6 +14355,17 @@ COMMENT ON FUNCTION outbox_cdc_spilled_delete(text, bigint, bigint) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the next page of a slot's spilled changes to the connector OutboxCdcSource, in the order in which the slot
+-- delivered them. A change is a spilled event or heartbeat. The column "place" is the change's sequence number, and the
+-- page begins with the first change whose place is greater than the argument "after". The page ends after "max_rows"
+-- changes, or with the change that brings the page's size to at least "max_bytes".
+--
+-- "session" identifies the connector's current connection to the slot. The connector must have registered that session with
+-- outbox_cdc_spill_reader. This function fails if a spill has run since that registration, or if another session has been
+-- registered.
+--
+-- In the result, "micros" is the commit time in microseconds since 1970. "change" is the pgoutput message with the change
+-- itself, or NULL for a heartbeat. "relation" is the pgoutput message that describes the change's table.
 CREATE FUNCTION outbox_cdc_spilled_page(slot text, session uuid, after bigint, max_rows integer, max_bytes bigint)
 RETURNS TABLE (place bigint, lsn bigint, transaction_id bigint, micros bigint, relation bytea, change bytea)
 LANGUAGE plpgsql STABLE SECURITY DEFINER
@@ -11308,6 +14393,13 @@ COMMENT ON FUNCTION outbox_cdc_spilled_page(text, uuid, bigint, integer, bigint)
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the sequence number (outbox_held.place) of the first spilled change of a transaction, or NULL if the slot has no
+-- spilled change of that transaction. The transaction is identified by its ID and by its commit time, in microseconds since
+-- 1970.
+--
+-- The connector OutboxCdcSource calls this function when it connects to the slot. The connector's offset in Kafka Connect
+-- names the transaction up to which the connector has delivered changes. If that transaction is among the spilled changes,
+-- the changes before it have already been delivered, so the connector deletes them.
 CREATE FUNCTION outbox_cdc_spilled_place(slot text, of_transaction bigint, micros bigint) RETURNS bigint
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -11327,6 +14419,11 @@ COMMENT ON FUNCTION outbox_cdc_spilled_place(text, bigint, bigint) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the reason why "outboxctl spill" would refuse to move a slot's events into a table, or NULL if the slot can be
+-- spilled. That command and "outboxctl doctor" call it.
+--
+-- The slot's connector can object to spilling, for example because it has settings that spilled events would bypass. The
+-- connector then stores its reason in outbox_spills.obstacle. The function returns that reason if it finds no other.
 CREATE FUNCTION outbox_spill_obstacle(slot text) RETURNS text
 LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -11352,6 +14449,14 @@ COMMENT ON FUNCTION outbox_spill_obstacle(text) IS 'Returns why outboxctl spill 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Stores an invalid event in the table outbox_quarantined, and returns whether it did. The CDC connector sends a record for
+-- such an event to the quarantine topic. If that record cannot hold the whole event, the connector calls this function.
+-- "table_name" is the outbox as schema.table, and "event" is a JSON object with the texts of the event's columns.
+--
+-- If "if_registered" is true, the event is stored only if its outbox is in this schema's registry. A database can have
+-- several schemas, each with its own registry and its own copy of this function. The connector calls the function in one
+-- schema after another, until one call stores the event. For the last schema, it passes if_registered = false, so that the
+-- event is stored even if no registry lists the outbox.
 CREATE FUNCTION outbox_cdc_keep_quarantined(table_name text, event_id uuid, event jsonb, if_registered boolean) RETURNS boolean
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -11372,12 +14477,20 @@ COMMENT ON FUNCTION outbox_cdc_keep_quarantined(text, uuid, jsonb, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Looks for missed rows, as outbox_missed_rows does, but examines only 1,000 rows per call. The candidates are the
--- unpublished rows that were written before the slot could see them. A candidate is missed unless it is a fallback row or a
--- held event. When the relay calls this function ("advances"), it stores the position after the candidates that are not
--- missed as a bookmark, and the next call continues there. A missed row behind a large backlog is therefore found even if
--- the backlog
--- does not shrink.
+-- Counts an outbox's missed rows, as outbox_missed_rows does, but examines at most 1,000 rows per call. It serves callers
+-- that repeat the check often: the view outbox_status, and the CDC relay with each heartbeat.
+--
+-- A "candidate" is an unpublished row that was written before the slot could see it. The relay still delivers a candidate
+-- that is a fallback row or a held event, because it reads those from tables instead of from the slot. Every other
+-- candidate is a missed row. The result "missed" is the number of missed rows among the examined candidates. If the result
+-- "is_finished" is false, more candidates may follow, so that number is only a lower bound.
+--
+-- The function examines the candidates in the order of the column "position". It starts at a stored position, which is
+-- called the bookmark. If "advances" is true, the function then moves the bookmark to the first missed row, or past the
+-- examined candidates if none of them is missed. Only the relay passes true.
+--
+-- Suppose that a missed row follows 5,000 fallback rows. Each call from the relay moves the bookmark past 1,000 of them.
+-- The missed row is therefore found eventually, even if the fallback rows stay in the table.
 CREATE FUNCTION outbox_check_missed(outbox regclass, advances boolean, OUT missed bigint, OUT is_finished boolean)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
@@ -11416,6 +14529,9 @@ COMMENT ON FUNCTION outbox_check_missed(regclass, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Resets the count of quarantined events that the view outbox_status shows, for one outbox or, given NULL, for all
+-- outboxes. It returns whether any count was above zero. An operator calls it after dealing with the events, which ends the
+-- monitor's alert about them. The records in the quarantine topic are not affected.
 CREATE FUNCTION outbox_clear_quarantine(outbox regclass DEFAULT NULL) RETURNS boolean
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -11432,9 +14548,11 @@ COMMENT ON FUNCTION outbox_clear_quarantine(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the number of an outbox's fallback rows, and the creation time of the oldest. Each fallback row has a flag, which
--- is an entry in outbox_fallback. A flag can outlive its row, so the function does not just count the flags, but looks up
--- their rows. Above 10,000 rows, it estimates the number instead.
+-- Returns the number of an outbox's fallback rows and the creation time of the oldest, for the view outbox_status. "shards"
+-- is the outbox's number of shards.
+--
+-- Each fallback row has a flag, which is an entry in outbox_fallback. A flag can outlive its row, so the function does not
+-- just count the flags, but looks up their rows. Above 10,000 rows, it estimates the number instead.
 CREATE FUNCTION outbox_count_fallback(outbox regclass, shards integer, OUT events bigint, OUT oldest timestamptz)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
@@ -11464,6 +14582,9 @@ COMMENT ON FUNCTION outbox_count_fallback(regclass, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the number of an outbox's events in outbox_held whose column "state" has one of the given values, such as
+-- "parked" or "spilled". Above 10,000 events, it estimates the number instead of counting further. The view outbox_status
+-- uses it to count the parked events.
 CREATE FUNCTION outbox_count_held(outbox regclass, states text[]) RETURNS bigint
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
@@ -11487,8 +14608,11 @@ COMMENT ON FUNCTION outbox_count_held(regclass, text[]) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Estimates a number of rows by counting them in a sample of evenly spaced pages. It does not use the planner's statistics,
--- because they lag behind a growing backlog, and describe the whole table instead of a single outbox.
+-- Estimates how many rows of the table "counted" belong to an outbox and satisfy the SQL expression "condition".
+-- outbox_count_fallback and outbox_count_held call it when there are too many rows to count.
+--
+-- The function counts the rows in a sample of evenly spaced pages. It does not use the planner's statistics, because they
+-- lag behind a growing backlog, and describe the whole table instead of a single outbox.
 CREATE FUNCTION outbox_estimate(counted regclass, outbox regclass, condition text) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
@@ -11512,9 +14636,22 @@ COMMENT ON FUNCTION outbox_estimate(regclass, regclass, text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the code and the message of the first problem with an outbox's adopted tables (see outbox_adopt), relay, slot or
--- publication, or NULLs if there is none. A missing or unusable slot is reported only if the outbox is in use, because the
--- migrations always create the table "outbox", even where only other outboxes are used.
+-- Returns the code and the message of the first problem with an outbox, or NULLs if there is none. The view outbox_status
+-- shows the result, and the relays log the message. The function checks, in this order:
+--
+-- 1. The outbox's adopted tables, which are application tables whose new rows a trigger forwards to the outbox.
+-- 2. The state in the registry. It is a problem if a switch between relays is unfinished, if a polled outbox still has a
+--    slot, or if the slot has been retired (given up on purpose).
+-- 3. The slot and the publication of each shard. This takes two calls. First, outbox_slot_check returns a problem's code.
+--    Then outbox_shard_obstacle checks the slot again, and returns the explanation. Slots are not transactional, so a slot
+--    can change between the two calls. If the second call finds no problem, its newer result counts, and the code from the
+--    first call is ignored.
+-- 4. Whether the CDC relay's publications include the heartbeat table.
+-- 5. Whether the outbox contains missed rows, which are unpublished rows that the relay never read from the slot.
+--
+-- A problem of step 3 is reported only if the outbox is in use, which means that it has unpublished rows, has a CDC relay
+-- or is listed in a publication. The reason is that the migrations always create the table "outbox", even in a database
+-- that uses only other outboxes. Such an unused outbox needs no slot and no publication.
 CREATE FUNCTION outbox_find_problem(outbox regclass, OUT code text, OUT message text)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -11578,10 +14715,15 @@ COMMENT ON FUNCTION outbox_find_problem(regclass) IS 'Private: part of outbox_st
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Counts the missed rows of an outbox. These are the unpublished rows that were written before the slot could see them,
--- which means that their position is at most the result of the function outbox_baseline. Fallback rows and held events do
--- not count, because the relay
--- sends them from the tables.
+-- Returns the exact number of an outbox's missed rows. "outboxctl recover" calls this function. It can be slow, because it
+-- reads every unpublished row.
+--
+-- A missed row is an unpublished row that the slot may never have seen, for example because the row is older than the slot.
+-- The function recognizes such a row by the column "position", which numbers the rows in the order of insertion. The
+-- function outbox_baseline returns a position above which the slot has seen every row. An unpublished row at or below that
+-- position counts as missed.
+--
+-- Fallback rows and held events do not count, because the relay reads them from tables instead of from the slot.
 CREATE FUNCTION outbox_missed_rows(outbox regclass)
 RETURNS bigint
 LANGUAGE plpgsql
@@ -11609,7 +14751,8 @@ COMMENT ON FUNCTION outbox_missed_rows(regclass) IS 'Private: the exact number, 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the oldest of an outbox's events in outbox_held that have this state, or no row.
+-- Returns the oldest of an outbox's events in outbox_held that have the state "of_state", such as "parked" or "spilled". It
+-- returns no row if there is no such event. The view outbox_status uses it to report how long events have waited, and why.
 CREATE FUNCTION outbox_oldest_held(outbox regclass, of_state text)
 RETURNS TABLE (committed_at timestamptz, event_id uuid, topic text, reason text)
 LANGUAGE sql STABLE
@@ -11624,7 +14767,25 @@ COMMENT ON FUNCTION outbox_oldest_held(regclass, text) IS 'Private: part of outb
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Computes the rows of the view outbox_status, one for each registered outbox.
+-- Computes the rows of the view outbox_status, one for each registered outbox. The comments on that view describe the
+-- columns. For each outbox, the function does the following:
+--
+-- 1. It looks for problems, such as a missing slot, and reports the first one that it finds. It also counts the fallback
+--    rows.
+-- 2. It counts the events that the polling relay has parked. For a polled outbox, it also finds the oldest unpublished row
+--    that is not parked. The age of that row shows whether the relay is late.
+-- 3. For an outbox that is not polled, it uses the heartbeats to find the time up to which the slowest shard has delivered
+--    events.
+-- 4. It includes the parked, held and spilled events of the CDC relay, which are in outbox_held.
+-- 5. It converts the times to ages, and appends the affected period to the text of a possible gap.
+--
+-- Step 2 uses a single statement, so that both of its results come from one snapshot. Suppose that an operator is releasing
+-- a parked event for a retry at that moment. With two statements, the first could count the event as parked, and the second
+-- could then report the same event as late.
+--
+-- Steps 2 to 4 store the times that they find in the following two variables. Both variables ignore the fallback rows.
+-- - waiting_since is the time since which the oldest undelivered event may have been waiting. Parked events count.
+-- - relayed_until is the time since which the oldest undelivered event that is not parked may have been waiting.
 CREATE FUNCTION outbox_read_status() RETURNS TABLE(outbox_table text, relay text, slot_name text, publication_name text, shards integer, messages boolean, max_event_age interval, fallback_rows bigint, problem text, possible_gap text, possible_gap_at timestamptz, slots text[], relay_delay interval, heartbeat_age interval, fallback_age interval, parked_events bigint, parked_event_id uuid, parked_reason text, publish_errors bigint, last_publish_error text, last_publish_error_at timestamptz, quarantined_events bigint, problem_code text, fallback_rows_estimated boolean, parked_events_estimated boolean, unfinished_check text)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET jit = off
@@ -11734,7 +14895,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_read_status() IS 'Private: part of outbox_status.';
 
--- Returns the time that has passed since a timestamp, or 0 if that is in the future.
+-- Returns the time that has passed since a timestamp, or 0 if the timestamp is in the future. outbox_read_status uses it
+-- for the ages that the view outbox_status shows.
 CREATE FUNCTION outbox_age(since timestamptz) RETURNS interval
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -11746,6 +14908,12 @@ COMMENT ON FUNCTION outbox_age(timestamp with time zone) IS 'Private: part of ou
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the time up to which a slot has been read, or NULL if that is unknown. This is the time of the newest heartbeat
+-- whose LSN the relay has confirmed to the slot. Heartbeats from another PostgreSQL cluster, and heartbeats with a time in
+-- the future, are ignored.
+--
+-- The view outbox_status computes the relay's delay from the result, and outbox_beat deletes the heartbeats that are older
+-- than the result.
 CREATE FUNCTION outbox_read_until(slot text) RETURNS timestamptz
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -11761,7 +14929,8 @@ COMMENT ON FUNCTION outbox_read_until(text) IS 'Private: the time of the newest 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns only the message of outbox_find_problem, which the relays log as a warning.
+-- Returns the message of the first problem that outbox_find_problem finds with an outbox, or NULL if there is none. The
+-- relays log that message as a warning.
 CREATE FUNCTION outbox_relay_problem(outbox regclass) RETURNS text
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
@@ -11773,6 +14942,11 @@ COMMENT ON FUNCTION outbox_relay_problem(regclass) IS 'Private: part of outbox_s
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Adds a relay's new publish errors and quarantined events to the counters in outbox_registry, which the view outbox_status
+-- shows. "errors" and "quarantined" are the numbers since the relay's last report, and "cause" describes the latest error.
+--
+-- The relay passes "outbox" if it knows the table that the events came from. If a CDC relay does not know the table, it
+-- passes "slot" instead, and the numbers are added to every outbox of that slot.
 CREATE FUNCTION outbox_relay_report(outbox regclass, slot text, errors integer, cause text, quarantined integer) RETURNS void
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -11791,6 +14965,17 @@ COMMENT ON FUNCTION outbox_relay_report(regclass, text, integer, text, integer) 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Lets the write functions of an outbox accept the given explicit topics before a relay has started. An explicit topic is a
+-- topic that a writer names for an event, instead of the topic that the aggregate type selects. Each element of "topics" is
+-- a topic name, in which .* stands for any characters. The outbox's owner or "outboxctl install" calls this function.
+--
+-- Normally, the accepted topics come from a relay's setting explicit.topics. When the relay starts, it stores that list in
+-- the database under the relay's name. This function stores "topics" under the name 'no relay' instead. The write functions
+-- use the list of 'no relay' only until a relay has stored its own list. So give the relay the same topics in
+-- explicit.topics.
+--
+-- The function also allows binary payloads. An event with an explicit topic is stored with the same header that marks a
+-- binary payload, so the write functions would otherwise refuse the event.
 CREATE FUNCTION outbox_allow_topics(topics text[], outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -11812,6 +14997,13 @@ COMMENT ON FUNCTION outbox_allow_topics(text[], regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the explicit topics that the write functions of an outbox accept. An explicit topic is a topic that a writer
+-- names for an event, instead of the topic that the aggregate type selects. Each element of the result is a topic name, or
+-- a pattern in which .* stands for any characters. Users and the relays call this function.
+--
+-- The elements come from the lists in the table outbox_relay_topics. Each list is either a relay's setting explicit.topics,
+-- or a list that the function outbox_allow_topics has recorded. The result has only the elements that the write functions
+-- currently accept. outbox_topic_condition decides which those are.
 CREATE FUNCTION outbox_explicit_topics(outbox regclass DEFAULT 'outbox') RETURNS text[]
 LANGUAGE plpgsql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -11832,11 +15024,25 @@ COMMENT ON FUNCTION outbox_explicit_topics(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records the explicit topics that a relay has declared in its setting explicit.topics. These are the topics that a writer
--- may name for an event, instead of the topic that the aggregate type selects. During a rolling deployment, polling relays
--- with different lists
--- run side by side. Each relay keeps renewing its own list, and writers may use the topics of all these lists. A list that
--- has not been renewed for a minute is deleted.
+-- Records the list of topics in a relay's setting explicit.topics. These are the topics that a writer may name for an
+-- event, instead of the topic that the aggregate type selects. outbox_note_payloads calls this function whenever a relay
+-- registers, and outbox_allow_topics calls it too.
+--
+-- "listed" is the list of topics. "relay" is the name under which the list is recorded. That name is the slot name for a
+-- CDC relay, 'polling relay' for every polling relay, and 'no relay' for a call from outbox_allow_topics.
+--
+-- A new list normally replaces the previous list with the same relay name. The name 'polling relay' is the exception.
+-- During a rolling deployment, polling relays with different lists run side by side, so several lists can have that name.
+-- Writers may use the topics of all these lists. Each polling relay keeps renewing its own list by registering again. A
+-- polling relay's list expires if it has not been renewed for a minute.
+--
+-- There are two cases:
+-- - The given list is already recorded, and there is no replaced or expired list to delete. The function then renews the
+--   given list if that list belongs to a polling relay, is not empty and was last renewed more than 20 seconds ago. It
+--   changes nothing else.
+-- - The given list is new, or there is a replaced or expired list. The function deletes the replaced or expired lists, and
+--   records the given list. The accepted topics are part of the source code of the write functions. So if the accepted
+--   topics have changed, the function also regenerates the write functions.
 CREATE FUNCTION outbox_note_topics(outbox regclass, relay text, listed text[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -11872,6 +15078,21 @@ COMMENT ON FUNCTION outbox_note_topics(regclass, text, text[]) IS 'Private: reco
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the text of an SQL condition that is true if the outbox accepts a topic as an explicit topic. An explicit topic
+-- is a topic that a writer names for an event. The condition tests a variable or column named "topic". The condition
+-- becomes part of the generated write functions, and other functions use it to list or check the accepted topics.
+--
+-- Each relay lists the explicit topics that it publishes in its setting explicit.topics. That list is called the relay's
+-- "declaration", and is stored in outbox_relay_topics. A topic is accepted only if it is in the declaration of every
+-- current relay. The registry decides which relays are current:
+-- - A CDC relay is current if the registry says 'cdc' or 'switching', and the relay reads the slot of one of the outbox's
+--   shards. 'switching' means that both kinds of relay have registered.
+-- - The polling relays are current if the registry says 'polling' or 'switching'. They count as one relay, whose
+--   declaration is the union of their lists.
+--
+-- A relay stores its declaration when it starts. So after a switch to another relay or to new shards, there is a period in
+-- which no current relay has a declaration. In that period, the last declaration that was stored stays in force, so that
+-- writes continue. If there is no declaration at all, the condition accepts no topic.
 CREATE FUNCTION outbox_topic_condition(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -11897,6 +15118,8 @@ COMMENT ON FUNCTION outbox_topic_condition(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Lists each shard of each registered outbox, with the full names of its slot and publication, and with the row filter that
+-- its publication must have. Functions that are given a slot use this view to find the slot's outboxes.
 CREATE VIEW outbox_shards AS
 SELECT entry.outbox_table, entry.relay, entry.shards, shard,
        outbox_home.outbox_shard_name(entry.slot_name, entry.shards, shard) AS slot_name,
@@ -11910,6 +15133,37 @@ COMMENT ON VIEW outbox_shards IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Shows the state of each registered outbox: its relay, how late its events are, and any problem that needs an operator.
+-- Operators, the monitor and outboxctl read this view. The function outbox_read_status computes its rows.
+--
+-- - relay is the kind of relay that has registered in outbox_registry. It is "unknown" until a relay has registered, and
+--   "switching" once both a CDC relay and a polling relay have registered.
+-- - slot_name and publication_name are the names in outbox_registry. If the outbox has several shards, each shard's slot
+--   and publication have that name plus a suffix for the shard. The column slots lists the full names of the slots.
+-- - max_event_age is an upper bound on the age of the undelivered events. The paragraph after this list explains how it is
+--   computed under CDC.
+-- - relay_delay is computed like max_event_age, but ignores fallback rows and parked events. Spilled events still count. So
+--   do held events, which wait behind a parked event or for their topic to become available.
+-- - heartbeat_age shows whether the CDC relays still write heartbeats. The view takes the newest heartbeat of each shard,
+--   and reports the age of the oldest of these.
+-- - possible_gap is the latest reason why events may have been lost. If the start of the affected period is known, the text
+--   also names that period.
+-- - quarantined_events counts how often an event was quarantined. An event that the relay sends to the quarantine topic
+--   twice is counted twice.
+-- - unfinished_check is the code of a problem that has been neither found nor ruled out yet, or NULL. The only such code is
+--   rows_missed, which stands for RETAINED rows that the relay never read from the slot. The search for those rows cannot
+--   finish at once if the outbox has too many unpublished rows. The CDC connector then continues the search, and examines
+--   another 1,000 rows with each heartbeat.
+--
+-- Under CDC, the view cannot see the events that wait in the WAL, so it estimates their age from heartbeats. A slot
+-- delivers in commit order. Once it has delivered a heartbeat, every event that is still in the slot was committed after
+-- that heartbeat, and so is younger than the heartbeat. Other undelivered events wait in tables, where the view can read
+-- their age. max_event_age is the greatest of these three ages:
+--
+-- 1. The age of the newest heartbeat that the slowest shard has delivered. Even on an idle outbox, this age can reach two
+--    heartbeat intervals.
+-- 2. The age of the oldest fallback row.
+-- 3. The age of the oldest event in outbox_held.
 CREATE VIEW outbox_status AS SELECT * FROM outbox_home.outbox_read_status();
 
 COMMENT ON VIEW outbox_status IS
@@ -11946,13 +15200,20 @@ COMMENT ON COLUMN outbox_status.unfinished_check IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Publishes outbox rows again after a transaction has set their published_at to NULL. Each such row gets an entry in the
+-- table outbox_unmarked. The entry fires this trigger, whose function outbox_replay_unmarked has the rows published again.
+-- The trigger is deferred until the commit, so that the function can handle all rows of the transaction together, in the
+-- order of the column "position".
 CREATE CONSTRAINT TRIGGER outbox_replay AFTER INSERT ON outbox_home.outbox_unmarked
 DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION outbox_home.outbox_replay_unmarked();
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Fails if a new routine would make calls of a user's routine ambiguous. PostgreSQL accepts two routines that differ
--- only in optional arguments, but then rejects calls as ambiguous.
+-- Fails if one of our new routines would make calls of a user's routine with the same name ambiguous. PostgreSQL lets you
+-- create two routines that differ only in optional arguments, but then rejects a call that matches both.
+--
+-- scripts/migration copies this block into the installation scripts and into each migration that adds objects. It fills in
+-- new_names with the names of those objects, and replaces the placeholder "part" with "outbox" or "inbox".
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
@@ -11979,11 +15240,20 @@ $block$;
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Sets the owner and the initial privileges of the objects that a migration has added. admin/1_roles.sql decides what each
--- role may do, but existing relays, monitors and scheduled jobs must keep working until that script is run again. This
--- block therefore grants them their new routines. It recognizes each kind of role by one routine that the role may already
--- call (typical_routine). It also lets the roles that make backups read new tables, and adds the new names to
--- outbox_object_names, where the tools of earlier releases look for them.
+-- Sets the owner and the initial privileges of new outbox objects. This block is a template, which scripts/migration copies
+-- into the installation script and into each migration that adds objects. In each copy, new_names is filled with the names
+-- of the new objects, and routines_by_role with the new routines that each kind of role needs. The block has four steps:
+--
+-- 1. It makes the owner of the table "outbox" the owner of each new object. It also revokes the privileges of PUBLIC, with
+--    two exceptions. The objects in keeps_default_privileges keep their privileges. And PUBLIC may execute
+--    outbox_check_event, because a CHECK constraint calls that function whenever any role inserts or changes an outbox row.
+-- 2. It lets the roles that make backups read the new tables, because pg_dump fails if it cannot read a table.
+-- 3. It grants the new routines to the roles of existing relays, monitors and scheduled jobs. Normally, the script
+--    admin/1_roles.sql grants these privileges, but the programs must keep working until an administrator reruns that
+--    script. To find the roles, the block uses typical_routine, which names one routine for each kind of role. For example,
+--    a role that may already call outbox_cleanup is taken to be a housekeeper, and gets the new routines for housekeepers.
+-- 4. It adds the new names to the list that the function outbox_object_names returns. The tools of earlier releases use
+--    that list to find our objects.
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
@@ -12036,6 +15306,8 @@ $block$;
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Fails the installation unless the database's encoding is UTF8. Kafka records are sent in UTF-8, and the size of an event
+-- is counted in bytes of that encoding.
 DO $block$
 BEGIN
   IF pg_catalog.getdatabaseencoding() <> 'UTF8' THEN
@@ -12047,14 +15319,18 @@ BEGIN
 END
 $block$;
 
--- Registers the first outbox, and generates its write functions for this server.
+-- These statements register the first outbox, generate its write functions for this server's version of PostgreSQL, and
+-- create the polling relay's table of parked events. The last statement merges the outbox's standard CHECK constraints into
+-- a single constraint, which makes writes cheaper.
 INSERT INTO outbox_registry (outbox_table, slot_name, publication_name, shards) VALUES ('outbox', 'outbox', 'outbox', 1);
 SELECT outbox_regenerate('outbox'::regclass);
 SELECT outbox_create_polling('outbox'::regclass);
 SELECT outbox_merge_constraints();
 
--- Vacuum must not truncate the tables whose rows are deleted or replaced in normal operation. outbox_fallback and
--- outbox_held are left out on purpose. They have to shrink, because queries skip them when they have no pages.
+-- Sets vacuum_truncate = off on the tables whose rows are deleted or replaced in normal operation. When vacuum truncates
+-- the empty pages at the end of a table, it takes an exclusive lock, and a standby cancels queries to replay that lock.
+-- outbox_fallback and outbox_held are left out on purpose. Queries skip each of those two tables while it has no pages. An
+-- emptied table loses its pages only if vacuum may truncate it.
 SELECT outbox_keep_pages('outbox'::regclass);
 SELECT outbox_keep_pages(kept::pg_catalog.regclass) FROM pg_catalog.unnest(ARRAY[
   'outbox_copies', 'outbox_heartbeat', 'outbox_bookmarks', 'outbox_held_discards', 'outbox_unmarked', 'outbox_copying',
