@@ -35,7 +35,8 @@
 -- - is_salted: If it is true, a derived UUID depends on the row's contents as well as its ID. A new event with a reused ID
 --   then gets a different UUID.
 -- - trigger_version: 1 if the trigger was generated before migration V13 of the outbox schema, and 2 otherwise. A trigger
---   of version 2 must be in the state ENABLE ALWAYS. If it is not, outbox_adoption_has_triggers assumes that the trigger
+--   of version 2 is created in the state ENABLE ALWAYS. Disabling it and enabling it again with a plain ENABLE TRIGGER does
+--   not restore that state. If the trigger is in any other state, outbox_adoption_has_triggers therefore assumes that it
 --   has been disabled at some time, and may have missed inserts.
 CREATE TABLE outbox_adoptions (
   source_table     regclass NOT NULL,

@@ -60,7 +60,8 @@ final class Removal {
               OR prosrc ~ '(?n)^-- Made by outbox_create'
                 AND (pronamespace, substring(proname FROM '^(.*)_(?:write|append|emit)(?:_bytes|_tombstone)?(?:_to)?$')::name) IN (
                   SELECT relnamespace, relname FROM pg_class WHERE oid = ANY (outboxes))));
-        -- These depend on tables, and tables depend on the other routines.
+        -- The routines that depend on tables, and are therefore dropped before the tables. The
+        -- other routines are dropped after the tables, because tables can depend on them.
         early CONSTANT oid[] := ARRAY(
           SELECT objid FROM pg_depend
           WHERE classid = 'pg_proc'::regclass AND objid = ANY (routines) AND refclassid IN ('pg_class'::regclass, 'pg_type'::regclass));
@@ -264,11 +265,12 @@ final class Removal {
     takeSchemaFrom(roles);
     database.executeScript(
         OUTBOX.formatted(OUTBOX_RELATIONS.formatted(inventory()), inventory(), arrayOf(roles)));
-    // Drop the installation's group roles, except for aliases (see UNUSED_ROLES). Aliases are the
-    // only roles that we create without a COMMENT, so the condition requires a comment. Once the
-    // installation's roles are gone, the shared roles are not aliases any more. The if block below
-    // drops the shared roles, provided that no other installation of the outbox remains in the
-    // database.
+    // Drop the group roles that the installation uses. If it has no roles of its own, these are the
+    // shared roles. A shared role that we created as an alias (see UNUSED_ROLES) must stay for now.
+    // Only such roles are created without a COMMENT, so the condition requires a COMMENT.
+    //
+    // Once an installation's own roles are gone, the shared roles are not aliases any more. The if
+    // block below then drops them, provided that no other installation remains in the database.
     dropRoles(groupsAmong(roles) + " AND shobj_description(oid, 'pg_authid') IS NOT NULL");
     if (Migrations.homes(database, SchemaScripts.OUTBOX).isEmpty()) {
       String comment = Sql.literal(Login.COMMENT.formatted(database.url().database()));

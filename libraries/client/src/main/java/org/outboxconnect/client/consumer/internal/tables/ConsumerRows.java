@@ -14,10 +14,9 @@ import org.outboxconnect.sql.internal.Table;
  *
  * @param run a random number that is chosen each time the consumer starts. The consumer stores the
  *     number in each partition's row of {@code inbox_progress}, so that it can recognize the rows
- *     that it has written since its start. On PostgreSQL, the number is the first half of a UUID in
- *     that table's column {@code run}. The second half of the UUID is a digest of a message ID (see
- *     {@link ProgressTable#fingerprint}). That ID belongs to the first record that the current
- *     batch has from the partition
+ *     that it has written since its start. On PostgreSQL, the table's column {@code run} is a UUID,
+ *     of which this number is only the first half. The second half holds an unrelated value, which
+ *     {@link ProgressTable#fingerprint} describes
  */
 record ConsumerRows(String consumer, InboxSchema schema, KeyPolicy policy, long run) {
 
