@@ -68,7 +68,7 @@
     <!-- The floor of Kafka Connect 4. -->
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <project.build.outputTimestamp>2027-01-02T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2027-01-04T00:00:00Z</project.build.outputTimestamp>
     <outbox.root>${maven.multiModuleProjectDirectory}</outbox.root>
     <!-- Names one build: tells this run's list of skipped tests from what an earlier one left. -->
     <outbox.build>${maven.build.timestamp}</outbox.build>
