@@ -47,8 +47,9 @@ public final class StoredForm {
   public static final String PENDING = "pending";
 
   /**
-   * The field that marks an unpublished event as held. A relay sets this field to true when the
-   * event has to wait, for example behind a parked event. Normal polls then skip the event.
+   * The field that marks an unpublished event as held. A relay holds an event that has to wait, for
+   * example behind a parked event. This field is then true, and normal polls skip the event. In
+   * DynamoDB and Firestore, the field is not stored, but derived from {@link #PENDING}.
    */
   public static final String HELD = "relay_held";
 
