@@ -312,10 +312,10 @@ final class ParallelProcessor implements Processor {
    * Removes the in-flight marks, so that an orderly stop does not look like a crash.
    *
    * <p>A mark stays in two cases: a record was in flight during an earlier crash and is still
-   * unfinished, or a record has failed and is waiting for its next attempt. A record has only a
-   * limited number of attempts. For a record within a mark, the partition's next consumer counts
-   * each attempt before it calls the handler. The attempt thus counts even if it crashes the
-   * process.
+   * unfinished, or the partition's first unfinished record has already used an attempt. A record
+   * has only a limited number of attempts. For a record within a mark, the partition's next
+   * consumer counts each attempt before it calls the handler. The attempt thus counts even if it
+   * crashes the process.
    */
   private void unmark(Map<TopicPartition, Standing> standings) {
     Map<TopicPartition, Long> counted = new HashMap<>();
