@@ -194,7 +194,9 @@ public interface HeldStore {
 
   /**
    * Parks an event that has caused the task to fail. If another event of the same topic was parked
-   * for that reason within the last ten minutes, all events of the topic have to wait.
+   * for that reason within the last ten minutes, and is still parked, all events of the topic have
+   * to wait. That rule does not apply if the given event is already parked, which means that an
+   * automatic retry has failed.
    */
   void parkRefused(long sequence, String topic, String cause) throws SQLException;
 

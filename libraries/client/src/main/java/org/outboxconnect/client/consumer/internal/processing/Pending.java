@@ -42,7 +42,7 @@ final class Pending {
   int attemptsAhead;
 
   /**
-   * Whether the record has failed while it ran in its turn, and has to be retried. Each further
+   * Whether the record has failed, and its retry has been postponed to a later turn. Each further
    * attempt is then counted before the handler is called, so that a crash counts as an attempt too.
    */
   boolean isRetry;
