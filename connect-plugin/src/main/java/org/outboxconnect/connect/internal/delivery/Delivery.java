@@ -241,18 +241,17 @@ public final class Delivery {
 
   /**
    * Whether this topic may have to be held. If so, the task asks Kafka about the topic's state
-   * before it sends to the topic. The task always asks about a topic that has stopped an earlier
-   * task.
+   * before it sends to the topic. The task always asks about a topic that an earlier task has
+   * decided to hold (see {@link History.Note#holdsTopic}).
    *
-   * <p>If the connector has SMTs, the task asks only about the topics that have stopped an earlier
-   * task. An SMT may change a record's topic, so any other topic that a record names before the
-   * SMTs may never be written to.
+   * <p>If the connector has SMTs, the task asks only about those topics. An SMT may change a
+   * record's topic, so any other topic that a record names before the SMTs may never be written to.
    *
    * <p>If the connector has no SMTs, the task asks about all topics in two cases:
    *
    * <ul>
-   *   <li>Some topic has stopped an earlier task. The {@link History} has room for only a limited
-   *       number of topics, so other topics with the same fault may be missing from it.
+   *   <li>An earlier task has decided to hold some topic. The {@link History} has room for only a
+   *       limited number of topics, so other topics with the same fault may be missing from it.
    *   <li>The task uses Kafka transactions. A record that gets stuck cannot be taken out of its
    *       transaction again, not even by a restart, so the task has to find the fault before it
    *       sends.
