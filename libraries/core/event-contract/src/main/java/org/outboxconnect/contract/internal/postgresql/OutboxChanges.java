@@ -38,8 +38,8 @@ public final class OutboxChanges {
    *
    * <p>An outbox's changes can lack {@code position} too, if the publication has a column list that
    * omits this column. The missing column therefore identifies an archive only if the publication
-   * cannot have column lists. That is true only of a publication {@code FOR ALL TABLES}, so the
-   * query recognizes an archive only in such a publication.
+   * cannot have column lists. A publication {@code FOR ALL TABLES} cannot have them, and the query
+   * recognizes an archive only in such a publication.
    */
   private static final String ADOPTED =
       """
