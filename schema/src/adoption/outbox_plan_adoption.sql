@@ -29,9 +29,9 @@
 --    "list" and no existing row is to be sent, the condition matches every row.
 -- 4. It collects all open questions, and refuses the adoption with one error if there are any. Most questions come from the
 --    function outbox_adoption_findings. A call that only changes the mapping must not fail because of a question that was
---    already open before that call. Such a call therefore ignores the results of outbox_adoption_findings, with two
---    exceptions: "bypass" (rows can be inserted without firing the trigger) and "waiting-index" (forwarded rows would stay
---    in a unique index that is meant for unsent rows).
+--    already open before that call. Such a call therefore ignores the results of outbox_adoption_findings. If the
+--    adoption has finished, there are two exceptions: "bypass" (rows can be inserted without firing the trigger) and
+--    "waiting-index" (forwarded rows would stay in a unique index that is meant for unsent rows).
 -- 5. It changes the backlog of a new adoption from "none" to "table" if the table has no unsent row. The change sends
 --    nothing, but helps a later repair. Suppose that the repair finds an unmarked row. With the backlog "none", that could
 --    be an old row that the adoption skipped on purpose. With the backlog "table", no row was skipped, so the trigger must

@@ -133,9 +133,10 @@ COMMENT ON COLUMN outbox_adoption_rows.fingerprint IS
 -- Holds JSON copies of the rows that the trigger of an adopted table could not forward. The copies stay until an operator
 -- calls outbox_adopt again and supplies the missing information. The trigger stores a copy in two cases:
 -- - An inserted row does not fit the mapping from the table's columns to the fields of an event, for example because a
---   column was renamed. The operator must supply the new mapping.
--- - An UPDATE has changed a part of the row's event, such as the payload (is_update is true). The operator must supply the
---   argument send_updates, which decides whether updates are sent or ignored.
+--   column was renamed. If send_updates is true, the same applies to an updated row. The operator must supply the new
+--   mapping.
+-- - An UPDATE has changed a part of the row's event, such as the payload (is_update is true), and send_updates is NULL. The
+--   operator must supply the argument send_updates, which decides whether updates are sent or ignored.
 CREATE TABLE outbox_adoption_held (
   adoption_id uuid NOT NULL,
   held_order  bigint GENERATED ALWAYS AS IDENTITY,

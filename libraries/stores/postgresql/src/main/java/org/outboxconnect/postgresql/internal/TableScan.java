@@ -150,9 +150,10 @@ final class TableScan {
    * method when rows that earlier queries excluded no longer have to wait.
    *
    * <p>One of those rows may be an earlier event of the same aggregate as a parked event. A retry
-   * of the parked event must not be sent before that row. The relay retries a parked event only if
-   * {@link #hasReached} is true for its position. Resetting {@code reached} therefore delays the
-   * retry until the queries have read the earlier rows.
+   * of the parked event must not be sent before that row. If the relay is configured to make later
+   * events wait behind a parked event, it retries a parked event only if {@link #hasReached} is
+   * true for its position. Resetting {@code reached} therefore delays the retry until the queries
+   * have read the earlier rows.
    */
   void rescan() {
     rewind();
