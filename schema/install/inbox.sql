@@ -632,8 +632,8 @@ COMMENT ON FUNCTION inbox_unpark_applied(timestamp with time zone) IS 'Part of i
 
 -- Deletes up to "batch" of the rows that were received before "until" from the table or partition "part", oldest first. It
 -- returns their number, and as "reached" the received_at of the newest deleted row. inbox_prune_until passes that time as
--- "after" for the next batch. The scan starts at "after", because a scan from the beginning would have to step over all
--- deleted rows that VACUUM has not removed yet.
+-- "after" for the next batch, except in a daily partition, for which it always passes -infinity. The scan starts at
+-- "after", because a scan from the beginning would have to step over all deleted rows that VACUUM has not removed yet.
 CREATE FUNCTION inbox_delete_rows(
   part regclass, until timestamptz, after timestamptz, batch integer, OUT deleted integer, OUT reached timestamptz
 )

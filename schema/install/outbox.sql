@@ -240,9 +240,10 @@ COMMENT ON COLUMN outbox_adoption_rows.fingerprint IS
 -- Holds JSON copies of the rows that the trigger of an adopted table could not forward. The copies stay until an operator
 -- calls outbox_adopt again and supplies the missing information. The trigger stores a copy in two cases:
 -- - An inserted row does not fit the mapping from the table's columns to the fields of an event, for example because a
---   column was renamed. The operator must supply the new mapping.
--- - An UPDATE has changed a part of the row's event, such as the payload (is_update is true). The operator must supply the
---   argument send_updates, which decides whether updates are sent or ignored.
+--   column was renamed. If send_updates is true, the same applies to an updated row. The operator must supply the new
+--   mapping.
+-- - An UPDATE has changed a part of the row's event, such as the payload (is_update is true), and send_updates is NULL. The
+--   operator must supply the argument send_updates, which decides whether updates are sent or ignored.
 CREATE TABLE outbox_adoption_held (
   adoption_id uuid NOT NULL,
   held_order  bigint GENERATED ALWAYS AS IDENTITY,
@@ -4907,9 +4908,9 @@ EXECUTE pg_catalog.replace($source$
 --    "list" and no existing row is to be sent, the condition matches every row.
 -- 4. It collects all open questions, and refuses the adoption with one error if there are any. Most questions come from the
 --    function outbox_adoption_findings. A call that only changes the mapping must not fail because of a question that was
---    already open before that call. Such a call therefore ignores the results of outbox_adoption_findings, with two
---    exceptions: "bypass" (rows can be inserted without firing the trigger) and "waiting-index" (forwarded rows would stay
---    in a unique index that is meant for unsent rows).
+--    already open before that call. Such a call therefore ignores the results of outbox_adoption_findings. If the
+--    adoption has finished, there are two exceptions: "bypass" (rows can be inserted without firing the trigger) and
+--    "waiting-index" (forwarded rows would stay in a unique index that is meant for unsent rows).
 -- 5. It changes the backlog of a new adoption from "none" to "table" if the table has no unsent row. The change sends
 --    nothing, but helps a later repair. Suppose that the repair finds an unmarked row. With the backlog "none", that could
 --    be an old row that the adoption skipped on purpose. With the backlog "table", no row was skipped, so the trigger must
