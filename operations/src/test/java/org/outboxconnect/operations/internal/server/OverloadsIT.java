@@ -1,8 +1,10 @@
 package org.outboxconnect.operations.internal.server;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -81,13 +83,17 @@ class OverloadsIT {
           .formatted(SPRUNG);
 
   @RegisterExtension final Installation shop = new Installation();
-  private int logStart;
+  private long logStart;
 
   @AfterEach
   void requireThatNoneRan() throws Exception {
-    assertThat(Files.readString(shop.postgres().logFile()).substring(logStart).lines())
-        .filteredOn(line -> line.contains("ERROR:  " + SPRUNG))
-        .isEmpty();
+    // Skip the earlier part of the log without reading it, because other tests share the server.
+    try (InputStream log = Files.newInputStream(shop.postgres().logFile())) {
+      log.skipNBytes(logStart);
+      assertThat(new String(log.readAllBytes(), UTF_8).lines())
+          .filteredOn(line -> line.contains("ERROR:  " + SPRUNG))
+          .isEmpty();
+    }
   }
 
   @Test
@@ -145,7 +151,7 @@ class OverloadsIT {
     shop.run(PLANT);
     assertThatThrownBy(() -> shop.run("SELECT outbox_spill_obstacle('outbox'::varchar)"))
         .hasMessageContaining(SPRUNG);
-    logStart = Files.readString(shop.postgres().logFile()).length();
+    logStart = Files.size(shop.postgres().logFile());
   }
 
   private void writeAndPark() throws SQLException {
