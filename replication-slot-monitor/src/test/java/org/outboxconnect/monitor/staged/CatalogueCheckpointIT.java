@@ -33,6 +33,7 @@ class CatalogueCheckpointIT extends CatalogueServer {
     try (Consumer consumer = consume(Manner.CONFIRMS)) {
       stage.await("a reply", SLOT, slot -> slot.sample().sender().value().isPresent());
       Course course = course();
+      awaitNextSecond();
       Sql.run(server, "CHECKPOINT");
       consumer.set(Manner.FROZEN);
       fillTheConnection();
@@ -46,6 +47,16 @@ class CatalogueCheckpointIT extends CatalogueServer {
       consumer.leave(server);
       checkpoint.join();
     }
+  }
+
+  /**
+   * Waits until the server's clock has reached its next second. PostgreSQL records a checkpoint's
+   * time in whole seconds, so an earlier checkpoint would seem to precede the last poll.
+   */
+  private void awaitNextSecond() throws SQLException {
+    String second = "SELECT date_trunc('second', clock_timestamp())";
+    String current = Sql.ask(server, second);
+    Wait.require("the next second", GENEROUS, () -> !Sql.ask(server, second).equals(current));
   }
 
   /** More than both ends of a connection can hold. */
