@@ -537,7 +537,7 @@ EXECUTE pg_catalog.replace($source$
 --
 -- The first call of a run, in which "after" is -infinity, begins with inbox_unpark_applied. That function deletes the dead
 -- letters of the messages that were applied before "until". Later calls skip this step, because it reads all of
--- inbox_parked, the table of dead letters. A comment in the body calls the dead letters "set aside".
+-- inbox_parked, the table of dead letters.
 --
 -- How the function deletes the inbox rows depends on the table:
 -- - If the inbox has no partitions, the function deletes individual rows.
