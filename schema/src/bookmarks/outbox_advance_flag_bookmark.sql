@@ -1,8 +1,9 @@
 -- Moves the starting point of a shard's search for fallback rows past the rows that have been delivered.
 -- outbox_advance_bookmarks and outbox_polling_register call this function.
 --
--- Each fallback row has a "flag", which is a row of outbox_fallback that holds an LSN. The flag is deleted after the
--- fallback row has been delivered. The search for a shard's flags starts at a stored LSN, the shard's "bookmark".
+-- A fallback row is an event that stays in the outbox table because the slot cannot deliver it. Each fallback row has a
+-- "flag", which is a row of outbox_fallback that holds an LSN. The flag is deleted after the fallback row has been
+-- delivered. The search for a shard's flags starts at a stored LSN, the shard's "bookmark".
 --
 -- The search would miss a flag below the bookmark, so the bookmark must not pass a flag that a writer has yet to commit. An
 -- LSN is called "settled" if no writer can still commit a flag below it. The function recognizes a settled LSN by the locks

@@ -1,6 +1,7 @@
--- Returns the LSN at which a search for a shard's fallback rows can start. Each fallback row has an entry in the table
--- outbox_fallback. That entry is called a flag, and holds an LSN. The search reads the flags in the order of their LSNs.
--- outbox_next_flags, outbox_count_fallback and outbox_prune_polled_flags call this function.
+-- Returns the LSN at which a search for a shard's fallback rows can start. A fallback row is an event that stays in the
+-- outbox table because the slot cannot deliver it. Each fallback row has an entry in the table outbox_fallback. That entry
+-- is called a flag, and holds an LSN. The search reads the flags in the order of their LSNs. outbox_next_flags,
+-- outbox_count_fallback and outbox_prune_polled_flags call this function.
 --
 -- outbox_advance_flag_bookmark stores an LSN below which the shard had no flags when that LSN was stored. This LSN is
 -- called the shard's bookmark, and it is normally the result. The bookmark cannot be used if, for example, it has expired,

@@ -1,6 +1,7 @@
--- Returns the oldest fallback rows that the connector of a slot has to publish, at most max_rows of them. The rows are
--- found by their flags. A flag is a row of outbox_fallback that marks an outbox row as a fallback row. Each result names
--- the outbox table, the flag's LSN, and the position and ID of the outbox row.
+-- Returns the oldest fallback rows that the connector of a slot has to publish, at most max_rows of them. A fallback row is
+-- an event that stays in the outbox table because the slot cannot deliver it. The rows are found by their flags. A flag is
+-- a row of outbox_fallback that marks an outbox row as a fallback row. Each result names the outbox table, the flag's LSN,
+-- and the position and ID of the outbox row.
 --
 -- Fallback rows have to be published before newer events, so OutboxCdcSource calls this function before it sends new
 -- changes from the slot. These calls almost never find a flag. The function therefore first checks whether outbox_fallback

@@ -1,12 +1,16 @@
--- Records that a probe did not arrive through the slot, which means that the slot may have skipped events of this outbox
--- too. OutboxCdcSource calls it. "since" describes in words the point from which rows may be missing, and becomes part of
--- the warning in step 1.
+-- Records that a probe did not arrive through the slot. A probe is a test row that the connector inserts into an outbox, to
+-- check that the slot delivers the outbox's inserts. A slot that has skipped a probe may have skipped real events too.
+--
+-- OutboxCdcSource calls this function. "since" describes in words the point from which rows may be missing, and becomes
+-- part of the warning in step 1. Steps 2 and 4 use "fallback rows", which are events that the connector reads from the
+-- outbox table instead of the slot.
 --
 -- 1. The function reports a possible gap, by storing a warning in outbox_registry. Several probes can be lost in a row,
 --    without any row or probe arriving in between. The function then keeps the first report, because that report has the
 --    earlier start of the gap.
 -- 2. It sets outbox_copying.read_from to the end of the WAL. The slot is trusted to deliver only the events after
---    read_from. The safety copies of all earlier events will therefore be restored as fallback rows.
+--    read_from. Every earlier event that has a safety copy (a backup in the table outbox_copies) will therefore be restored
+--    as a fallback row.
 -- 3. It deletes the outbox's row in outbox_marks. Housekeeping uses that row to determine which RETAINED events the slot
 --    has seen. Without the row, every event that is not marked as published counts as missed.
 -- 4. It sets outbox_reads.lost_lsn, which makes writers store fallback rows until a later row or probe has arrived through

@@ -4,8 +4,8 @@
 --   PostgreSQL 17, where decoding fails at any change that was written while the publication did not exist.
 -- - undecodable_at is the slot's confirmed_flush_lsn at the time when decoding failed. It is ignored once the slot has
 --   moved to another position.
--- - in_repair is true while recovery/repair_slot.sql works on the slot. Writers then store fallback rows, and the connector
---   does not read the slot.
+-- - in_repair is true while recovery/repair_slot.sql works on the slot. The connector then does not read the slot, and
+--   writers leave their events in the outbox table. Such events are called fallback rows.
 -- - relay_cluster is the server's system identifier and timeline at the connector's last check. A different value shows
 --   that the server has been promoted, restored or upgraded.
 -- - relay_lsn is the highest LSN that the connector has confirmed. The connector writes this column before it confirms the
@@ -34,10 +34,11 @@ COMMENT ON COLUMN outbox_slots.relay_cluster IS 'outbox_cluster() at the relay''
 COMMENT ON COLUMN outbox_slots.relay_lsn IS
   'The highest LSN that OutboxCdcSource has confirmed. It is written first, so a slot beyond it was recreated or advanced by something else.';
 
--- Records which rows of the outbox tables are fallback rows. Each row of this table is called a flag, and marks the outbox
--- row with the same position and id. Writers and the recovery of a slot insert flags. The connector deletes a flag when it
--- has published the flagged row. The flags are kept in a separate table instead of a column of the outbox, so that they
--- affect neither the outbox tables nor the way in which a transient event is written.
+-- Records which rows of the outbox tables are fallback rows. A fallback row is an event that stays in the outbox table
+-- because the slot cannot deliver it. Each row of this table is called a flag, and marks the outbox row with the same
+-- position and id. Writers and the recovery of a slot insert flags. The connector deletes a flag when it has published the
+-- flagged row. The flags are kept in a separate table instead of a column of the outbox, so that they affect neither the
+-- outbox tables nor the way in which a transient event is written.
 -- - lsn orders the fallback row among the changes in the slot. The connector publishes the row before any change at or
 --   after this LSN.
 -- - shard_hash is the hash of the row's aggregate ID, which selects the shard.
@@ -90,9 +91,10 @@ COMMENT ON TABLE outbox_heartbeat IS
 COMMENT ON COLUMN outbox_heartbeat.acknowledged IS
   'The beat_at of an earlier heartbeat up to which Kafka had acknowledged every record. Only outbox_status may rely on it.';
 
--- Records how far the connector of a slot has read each outbox, and whether a probe of that outbox is lost. A probe is lost
--- if it has not arrived through the slot. The slot may then have skipped the outbox's events too.
--- outbox_cdc_confirm_reads and outbox_cdc_probe_lost insert the rows of this table.
+-- Records how far the connector of a slot has read each outbox, and whether a probe of that outbox is lost. A probe is a
+-- test row that the connector inserts into the outbox. The probe is lost if it has not arrived through the slot. The slot
+-- may then have skipped the outbox's events too. outbox_cdc_confirm_reads and outbox_cdc_probe_lost insert the rows of this
+-- table.
 -- - relay_lsn is a copy of outbox_slots.relay_lsn, the highest LSN that the relay has confirmed. A relay that uses probes
 --   updates both columns, but a relay without probes updates only the one in outbox_slots. If the two values differ, a
 --   relay without probes has therefore taken over the slot, and the row of this table is ignored.

@@ -1,10 +1,13 @@
--- Discards the timestamps that are stored for a slot, if any of them lies in the future. That happens when the server's
--- clock is set back. If those timestamps were kept, they would look like new progress of the relay once the clock reached
--- them. The callers are outbox_beat, which writes the connector's heartbeats, and outbox_set_copy_after.
+-- Discards a slot's timestamps from before the server's clock was set back. The function acts only if one of the slot's
+-- timestamps lies in the future. If such timestamps were kept, they would look like new progress of the relay once the
+-- clock reached them. The callers are outbox_beat, which writes the connector's heartbeats, and outbox_set_copy_after.
 --
--- The timestamps are in the slot's heartbeats, and in the slot's row of outbox_copying. That row decides when writers store
--- safety copies. With each heartbeat, the connector reports the time up to which Kafka has acknowledged every record.
--- outbox_beat stores the reported time in the row's column acknowledged_at.
+-- The timestamps are in the slot's heartbeats, and in the slot's row of outbox_copying. The function deletes the heartbeats
+-- that lie in the future, and resets the times in that row.
+--
+-- The row of outbox_copying decides when writers store safety copies, from which events can be restored if the slot is
+-- lost. With each heartbeat, the connector reports the time up to which Kafka has acknowledged every record. outbox_beat
+-- stores the reported time in the row's column acknowledged_at.
 --
 -- When this function discards the timestamps, it sets acknowledged_at to -infinity. That value has two effects:
 -- - Writers store a safety copy of every event, as they do whenever acknowledged_at is too old.

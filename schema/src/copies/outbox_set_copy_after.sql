@@ -1,5 +1,6 @@
--- Sets when the writers of an outbox start to store safety copies, and regenerates the outbox's write functions. Operators
--- call it, directly or through outboxctl install --copy-after. "after" has one of these values:
+-- Sets when the writers of an outbox start to store safety copies, and regenerates the outbox's write functions. A safety
+-- copy is a copy of an event in the table outbox_copies, from which the event can be restored if the slot is lost.
+-- Operators call this function, directly or through outboxctl install --copy-after. "after" has one of these values:
 -- - An interval from 0s to 1 year. Copying starts when Kafka has acknowledged nothing for that long, so 0s copies every
 --   event.
 -- - "never". Writers store no copies.

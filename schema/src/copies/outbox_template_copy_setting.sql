@@ -1,8 +1,10 @@
 -- Returns the name of the custom setting in which a writer's database session caches whether it has to store safety copies.
--- The templates of the write functions use this name. The name contains a hash of four values: the outbox, its slot, its
--- number of shards, and the delay from outbox_set_copy_after. Writers start to store copies when Kafka has acknowledged
--- nothing for that delay. A change of any of the four values gives a new name, so the answer that was cached under the old
--- name is not used.
+-- A safety copy is a copy of an event in the table outbox_copies, from which the event can be restored if the slot is lost.
+--
+-- The templates of the write functions use the setting's name. The name contains a hash of four values: the outbox, its
+-- slot, its number of shards, and the delay from outbox_set_copy_after. Writers start to store copies when Kafka has
+-- acknowledged nothing for that delay. A change of any of the four values gives a new name, so the answer that was cached
+-- under the old name is not used.
 --
 -- The result is NULL if the writers of the outbox never store copies. That is the case if the registered relay is not
 -- "cdc", if the table is partitioned, or if outbox_set_copy_after has set "never".

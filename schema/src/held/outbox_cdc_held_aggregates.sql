@@ -1,6 +1,7 @@
--- Lists the aggregates that have events in outbox_held for a slot. An aggregate is identified by the hash of its type and
--- ID. One call returns one page, which has up to max_rows hashes in ascending order, starting at least_hash. The CDC relay
--- reads all pages to learn which aggregates' new events have to wait behind held events.
+-- Lists the aggregates that have events in outbox_held for a slot. That table stores "held" events, which the CDC relay
+-- cannot send yet. An aggregate is identified by the hash of its type and ID. One call returns one page, which has up to
+-- max_rows hashes in ascending order, starting at least_hash. The CDC relay reads all pages to learn which aggregates' new
+-- events have to wait behind held events.
 CREATE FUNCTION outbox_cdc_held_aggregates(slot text, least_hash bigint, max_rows integer) RETURNS SETOF bigint
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,6 @@
 -- Starts a session of the CDC relay. A session is one connection of the relay to the slot, and is identified by a UUID.
--- From this call on, outbox_cdc_hold lets only this session store events for the slot in outbox_held.
+-- From this call on, outbox_cdc_hold lets only this session store ("hold") events for the slot in outbox_held, the table of
+-- events that the relay cannot send yet.
 --
 -- The function also prunes the table outbox_held_discards, whose entries are called "discards". An operator can discard an
 -- undelivered event, or correct its content. In both cases, the original event must not be published, but the slot can send

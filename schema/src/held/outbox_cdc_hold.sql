@@ -24,8 +24,9 @@
 --
 -- For step 4, the table outbox_held_discards lists the discarded events. The relay checks that table itself, but an
 -- operator can discard an event between that check and this call. The function therefore checks again, for each event whose
--- field unless_discarded is true. Relays before 0.8.0 do not set that field. They never check for discards, and must be
--- able to park a discarded event again.
+-- field unless_discarded is true. Relays before 0.8.0 do not set that field. They never check for discards, so they may try
+-- to send a discarded event again. If that fails, they must be able to "park" the event again, which means to store it as
+-- undeliverable.
 --
 -- An operator can also discard an event, and later ask to publish it after all, which is called a "replay". Step 4 must
 -- store the replayed event, although its ID is listed as discarded. For a streamed event, the function tells the original

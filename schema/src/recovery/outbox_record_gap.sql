@@ -1,13 +1,13 @@
--- Records a possible gap for each outbox of a slot. The view outbox_status shows "reason" and the period of the gap to the
--- operator. outboxctl calls this function, and so do the functions that find that a slot is lost, cannot be decoded or has
--- been advanced.
+-- Records a possible gap for each outbox of a slot. A gap is a period whose events may not have reached Kafka. The view
+-- outbox_status shows "reason" and the period of the gap to the operator. outboxctl calls this function, and so do the
+-- functions that find that a slot is lost, cannot be decoded or has been advanced.
 --
--- is_slot_loss is true if the slot has lost events. An event that has a safety copy can still be restored, which has two
--- consequences:
+-- is_slot_loss is true if the slot has lost events. A lost event can still be restored if it has a safety copy, which is a
+-- backup in the table outbox_copies. That has two consequences:
 -- - The gap omits the time during which writers stored copies.
 -- - The function clears outbox_copying.read_from. That column holds the LSN since which the slot has skipped no WAL, and
---   outbox_restore_copies restores only the copies before that LSN. Clearing the column lets it restore the copies of the
---   lost events too.
+--   outbox_restore_copies restores only the copies before that LSN. Clearing the column makes the copies of the lost events
+--   "due" for restoring too.
 --
 -- Below, an event is called safe if Kafka has acknowledged it, or if outboxctl spill has moved or copied it into a table.
 -- For each outbox, the function does the following:
@@ -92,8 +92,11 @@ COMMENT ON FUNCTION outbox_record_gap(text, text, boolean) IS
 -- SET ROLE. From PostgreSQL 16 on, the creator of a role gets such a membership, which only lets the creator administer the
 -- role.
 --
+-- The function also lists every role, including PUBLIC, to which DELETE on the table has been granted, even if that role
+-- may not insert. This rule does not apply to the table's owner or to the role outbox_housekeeper.
+--
 -- A superuser can bypass all of our checks anyway, so being a superuser is not a reason to be listed. A superuser is listed
--- only if it is a member of a role that may insert and delete the rows.
+-- only because of such a grant, or as a member of a role that may insert and delete the rows.
 CREATE FUNCTION outbox_direct_writers(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

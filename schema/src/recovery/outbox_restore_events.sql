@@ -1,10 +1,12 @@
--- Reads a slot's events up to the LSN "upto", and writes them into their outbox tables as fallback rows. The slot does not
--- advance. The scripts recovery/repair_slot.sql and recovery/retire_slot.sql call this function before they advance or drop
--- a slot. "reader" is the role with which the function reads the slot. That role has the REPLICATION privilege.
+-- Reads a slot's events up to the LSN "upto", and writes them into their outbox tables as fallback rows. A fallback row is
+-- an event that the relay reads from the outbox table instead of the slot. The function does not advance the slot. The
+-- scripts recovery/repair_slot.sql and recovery/retire_slot.sql call this function before they advance or drop a slot.
+-- "reader" is the role with which the function reads the slot. That role has the REPLICATION privilege.
 --
 -- The function takes these steps:
 -- 1. The slot may have skipped undelivered events, for example because it was recreated. The function restores those events
---    from their safety copies. It does so first because they are older than the events that the slot still holds.
+--    from their safety copies, which are backups in the table outbox_copies. It does so first because the skipped events
+--    are older than those that the slot still holds.
 -- 2. The function reads the slot's inserts and logical decoding messages. Every slot receives every message of the
 --    database, including those for other slots. The function therefore takes only the messages that OutboxCdcSource would
 --    accept from this slot.

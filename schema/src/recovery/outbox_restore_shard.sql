@@ -1,5 +1,7 @@
 -- Turns the safety copies of one shard of an outbox into fallback rows, oldest first, and returns the number of copies that
--- it has processed. outbox_restore_copies and outbox_restore_events call it.
+-- it has processed. A safety copy is a backup of an event in the table outbox_copies. A fallback row is an event that the
+-- relay reads from the outbox table instead of the slot. outbox_restore_copies and outbox_restore_events call this
+-- function.
 --
 -- - "of_shards" is the number of shards, and "of_shard" is the shard's index. outbox_restore_events is a special case. It
 --   reads events from a slot, and stores them as temporary copies that have 0 as both the number of shards and the index.
@@ -8,10 +10,10 @@
 -- - "max_rows" limits the call to one batch of at most that many copies. The total size of the batch is limited too, to
 --   about max_rows * 2 KB, which limits the WAL that one call writes. If max_rows is NULL, all selected copies are
 --   restored.
--- - "flag_lsn" decides when the restored rows are published. Each fallback row has an entry in the table outbox_fallback.
---   That entry is called a flag, and holds an LSN. The relay publishes the fallback row before any change that the slot has
---   at or after the flag's LSN. The flags of all restored rows get the LSN flag_lsn. If flag_lsn is NULL, each flag gets
---   the LSN at which the row's copy was written.
+-- - "flag_lsn" decides when the restored rows are due to be published. Each fallback row has an entry in the table
+--   outbox_fallback. That entry is called a flag, and holds an LSN. The relay publishes the fallback row before any change
+--   that the slot has at or after the flag's LSN. The flags of all restored rows get the LSN flag_lsn. If flag_lsn is NULL,
+--   each flag gets the LSN at which the row's copy was written.
 -- - "slot" is the slot for which the function records a possible gap if it has to drop a copy. A copy is dropped if a
 --   different event has the same ID.
 --
@@ -70,8 +72,8 @@ COMMENT ON FUNCTION outbox_restore_shard(text, regclass, integer, integer, pg_ls
 -- row is inserted. If that row has different content, it is a different event, and the copy counts as dropped. The result
 -- is the number of copies that were dropped because a different event has the same ID.
 --
--- Unless the outbox has a polling relay, the function also adds a flag for each row to outbox_fallback, so that the CDC
--- relay finds the row. The flag gets the LSN "flag_lsn", or the LSN of the copy if flag_lsn is NULL.
+-- Unless the outbox has a polling relay, the function also adds a flag for each unpublished row to outbox_fallback, so that
+-- the CDC relay finds the row. The flag gets the LSN "flag_lsn", or the LSN of the copy if flag_lsn is NULL.
 --
 -- A safety copy is a JSON object with one member per column. The function first builds the SQL that converts a copy to a
 -- row. Two kinds of column need special handling:
@@ -83,8 +85,10 @@ COMMENT ON FUNCTION outbox_restore_shard(text, regclass, integer, integer, pg_ls
 --   PostgreSQL uses the last of two members that have the same key.
 --
 -- The function then inserts the rows. The restored rows get negative values in the column "position", so that they come
--- before all rows that writers have left in the table. A held or spilled event is skipped, because it is already in
--- outbox_held. Inserting it into the outbox as well would change its place in the order of delivery.
+-- before all rows that writers have left in the table. The function skips an event that is already in the table
+-- outbox_held. Such an event is either "held", because the relay cannot send it yet, or "spilled", because outboxctl spill
+-- has moved it out of the slot. Inserting the event into the outbox as well would change its place in the order of
+-- delivery.
 --
 -- If the outbox rejects a row, the function raises the error again with a new message, because the details of the original
 -- error contain the event's data.

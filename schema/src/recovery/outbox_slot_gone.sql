@@ -1,8 +1,10 @@
 -- Records a possible gap for a slot that is missing or invalidated, and restores the slot's safety copies to the outbox as
--- fallback rows. It also deletes the slot's entries in outbox_marks, from which the housekeeping function
--- outbox_mark_published decides which outbox rows the relay has read from the slot. The result is true if there was
--- anything to record, restore or delete. "slot" is the slot name without the shard's suffix, and "shards" is the number of
--- shards.
+-- fallback rows. A safety copy is a backup of an event in the table outbox_copies. A fallback row is an event that the
+-- relay reads from the outbox table instead of the slot.
+--
+-- The function also deletes the slot's entries in outbox_marks, from which the housekeeping function outbox_mark_published
+-- decides which outbox rows the relay has read from the slot. The result is true if there was anything to record, restore
+-- or delete. "slot" is the slot name without the shard's suffix, and "shards" is the number of shards.
 --
 -- The script admin/3_slot.sql calls this function before it creates a slot. An administrator who creates a slot by hand
 -- must also call this function first, and must commit that call before creating the slot. The order matters because

@@ -2,12 +2,13 @@
 -- columns. For each outbox, the function does the following:
 --
 -- 1. It looks for problems, such as a missing slot, and reports the first one that it finds. It also counts the fallback
---    rows.
--- 2. It counts the events that the polling relay has parked. For a polled outbox, it also finds the oldest unpublished row
---    that is not parked. The age of that row shows whether the relay is late.
+--    rows, which are events that stay in the outbox table because the slot cannot deliver them.
+-- 2. It counts the events that the polling relay has parked, that is, has stopped trying to send. For a polled outbox, it
+--    also finds the oldest unpublished row that is not parked. The age of that row shows whether the relay is late.
 -- 3. For an outbox that is not polled, it uses the heartbeats to find the time up to which the slowest shard has delivered
 --    events.
--- 4. It includes the parked, held and spilled events of the CDC relay, which are in outbox_held.
+-- 4. It includes the CDC relay's events in the table outbox_held. These events are parked, are waiting behind a parked
+--    event or for their topic, or have been moved out of the slot by outboxctl spill.
 -- 5. It converts the times to ages, and appends the affected period to the text of a possible gap.
 --
 -- Step 2 uses a single statement, so that both of its results come from one snapshot. Suppose that an operator is releasing

@@ -1,8 +1,9 @@
 -- Returns the statements with which <table>_write and <table>_emit check the outbox's slots before they write.
 -- outbox_generate_writers calls this function, and "parts" has the values for the {{placeholders}}.
 --
--- If a slot does not work, no relay would find the events in the WAL. The statements then write the events as fallback
--- rows, and return. If every slot works, the statements decide whether to store safety copies.
+-- If a slot does not work, no relay would find the events in the WAL. The statements then leave the events in the outbox
+-- table as "fallback rows", and return. If every slot works, the statements decide whether to store safety copies, from
+-- which the events can be restored if a slot is lost later.
 --
 -- The block under IF false never runs. It only keeps the names of the slots and publications in the write function's
 -- source, where outboxctl finds them if the registry has been truncated.
