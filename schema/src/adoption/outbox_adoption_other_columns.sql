@@ -1,4 +1,6 @@
--- Returns the columns of an adopted table, except those that supply a field of the event, such as the ID or the payload.
+-- Returns the columns of an adopted table, except those that supply a field of the event, such as the ID or the payload. An
+-- adopted table is an application's own table whose inserts a trigger forwards to an outbox.
+--
 -- outbox_adopt searches the result for columns that may decide whether, when or in which order the table's rows have to be
 -- sent. Examples are a status and a sequence number.
 --

@@ -57,7 +57,8 @@ $function$;
 COMMENT ON FUNCTION outbox_template_backlog(outbox_adoptions) IS 'Private: part of outbox_adopt.';
 
 -- Makes the outbox use the previous relay's slot and publication, and adds the outbox and outbox_heartbeat to that
--- publication. The function does nothing if the outbox is sharded, or has a relay or a slot of its own.
+-- publication. The function does nothing if the outbox is sharded, is read by a polling relay, or already uses another
+-- slot.
 --
 -- Up to PostgreSQL 17, decoding fails at a change that was written before the publication existed. outbox_slot_check
 -- therefore needs proof that a slot can be decoded with its publication. The caller, outbox_queue_backlog, has just decoded

@@ -1,12 +1,16 @@
--- Moves the bookmarks of a slot's outboxes forward. The connector OutboxCdcSource calls this function with each heartbeat,
--- through outbox_cdc_register.
+-- Moves the bookmarks of a slot's outboxes forward. A "bookmark" is a stored point at which a repeated index search can
+-- start (see the table outbox_bookmarks). Without it, each search would have to step over the dead index entries of
+-- delivered events. The connector OutboxCdcSource calls this function with each heartbeat, through outbox_cdc_register.
 --
--- Several searches run repeatedly, such as the search for an outbox's first held event. A search that started at the
--- beginning of its index would have to step over the dead entries of delivered events each time. A "bookmark" stores the
--- point at which the next search can start instead (see the table outbox_bookmarks).
+-- There are searches for four kinds of events:
+-- - Fallback rows stay in the outbox table because the slot cannot deliver them. The relay reads them from that table.
+-- - Missed rows are unpublished outbox rows that the slot may never have seen, and that the relay will not send.
+-- - Held events wait in the table outbox_held, because the relay cannot send them yet.
+-- - Spilled events wait in outbox_held too. The command outboxctl spill has moved them there from a stalled slot.
 --
--- 1. For each outbox, the function moves the bookmark of the search for fallback rows. Each shard has its own bookmark for
---    that search.
+-- The function takes these steps:
+-- 1. For each outbox, it moves the bookmark of the search for fallback rows. Each shard has its own bookmark for that
+--    search.
 -- 2. It moves the outbox's other bookmarks, which belong to the searches for missed rows, held events and spilled events.
 --    The connectors of all shards share these bookmarks. Each connector tries to take an advisory lock for the outbox, and
 --    skips this step if another connector holds that lock.

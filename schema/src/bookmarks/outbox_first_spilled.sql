@@ -1,7 +1,9 @@
 -- Finds a slot's first spilled event in the table outbox_held, and returns the value of its column "place". The result is
--- NULL if the slot has no spilled events. The column numbers the events in the order in which the slot delivered them, and
--- is negative for spilled events. outbox_advance_bookmarks, outbox_cdc_spill_state and outbox_cdc_spill_reader call this
--- function.
+-- NULL if the slot has no spilled events. A spilled event is one that outboxctl spill has moved from a stalled slot into
+-- that table.
+--
+-- The column "place" numbers the events in the order in which the slot delivered them, and is negative for spilled events.
+-- outbox_advance_bookmarks, outbox_cdc_spill_state and outbox_cdc_spill_reader call this function.
 --
 -- Delivered events are deleted from the table, but leave dead entries at the start of its index. To let the search skip
 -- those entries, outbox_advance_bookmarks stores a place at which the search can start. That stored place is called a

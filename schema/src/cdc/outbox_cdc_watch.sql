@@ -11,8 +11,8 @@
 -- writes a probe to provide one. due_lsn is the higher of two LSNs:
 -- - outbox_marks.noted_lsn is set while housekeeping waits to mark RETAINED rows as published. Housekeeping marks those
 --   rows only after the connector has read a later row of the same outbox.
--- - outbox_reads.lost_lsn is set if an earlier probe did not arrive. Writers then store their events as fallback rows,
---   until a later row or probe arrives through the slot.
+-- - outbox_reads.lost_lsn is set if an earlier probe did not arrive. Until a later row or probe arrives through the slot,
+--   writers store their events as fallback rows, which the connector reads from the outbox table.
 --
 -- The function ignores either LSN if it lies ahead of the current end of the WAL. Such an LSN comes from the WAL of another
 -- server or timeline.

@@ -1,6 +1,10 @@
 -- Returns the IDs of the open transactions of this database that have written something, except for the caller's own
--- transaction. outbox_note_new_rule and outbox_note_acknowledged use it to wait for transactions that may have written
--- events without safety copies.
+-- transaction.
+--
+-- outbox_note_new_rule and outbox_note_acknowledged call it when they track which events have safety copies. A safety copy
+-- is a row in outbox_copies from which an event can be restored if the slot is lost. A transaction that is open when the
+-- rule for storing copies changes may have written events without copies. The callers therefore wait for those transactions
+-- to end before they assume that new events have copies.
 --
 -- If the role may not read pg_stat_activity or pg_prepared_xacts, the function uses pg_locks instead. That result also
 -- includes the transactions of other databases. Listing too many is safe, because a caller then only waits longer for the

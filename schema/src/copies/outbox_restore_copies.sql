@@ -1,13 +1,17 @@
--- Restores the safety copies that are due, by turning them into fallback rows, and returns the number of copies that it has
--- processed. A copy is due if the slot can no longer deliver the copy's event, and nothing proves that the slot has already
--- delivered that event. outbox_cdc_settle_copies, outbox_end_copying and the recovery of a slot call this function.
--- max_rows is the largest number of copies to restore for each outbox. If it is NULL, all due copies are restored.
+-- Restores events from their safety copies, and returns the number of copies that it has processed. A safety copy is a row
+-- in outbox_copies that preserves an event in case the slot is lost. The function turns the copy into a fallback row, which
+-- the relay reads from the outbox table instead of from the slot.
+--
+-- Only the copies that are due are restored. A copy is due if the slot can no longer deliver the copy's event, and nothing
+-- proves that the slot has already delivered that event. outbox_cdc_settle_copies, outbox_end_copying and the recovery of a
+-- slot call this function. max_rows is the largest number of copies to restore for each outbox. If it is NULL, all due
+-- copies are restored.
 --
 -- Each copy has the LSN at which it was written. The function first determines due_before, the LSN below which copies are
 -- due. There are three cases:
 -- - The slot is missing or invalidated, or the copies come from another PostgreSQL cluster, as after a restored dump or an
 --   upgrade. All copies are due.
--- - No connector has taken the slot yet, which a connector does by registering for it. The slot cannot deliver anything
+-- - No connector has taken the slot yet, which means that none has registered for it. The slot cannot deliver anything
 --   before its confirmed_flush_lsn, so the copies before that LSN are due. The function does not store that LSN for later
 --   calls, because the recovery may still advance the slot.
 -- - A connector has taken the slot. outbox_copying.read_from is the LSN since which the slot has skipped no WAL, so only

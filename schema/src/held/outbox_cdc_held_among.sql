@@ -1,5 +1,6 @@
--- Returns those of the given aggregates that have events in outbox_held for a slot. An aggregate is identified by the hash
--- of its type and ID. The CDC relay calls this function to find out which new events have to wait behind held events.
+-- Returns those of the given aggregates that have held events for a slot. A held event waits in the table outbox_held,
+-- because the CDC relay cannot send it yet. An aggregate is identified by the hash of its type and ID. The CDC relay calls
+-- this function to find out which new events have to wait behind held events.
 --
 -- The query is written so that the planner has to use the index outbox_held_aggregate, on (aggregate_hash, slot_name,
 -- place). Sorting is disabled, and only that index provides the order of the ORDER BY.

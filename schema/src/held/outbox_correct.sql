@@ -1,5 +1,6 @@
--- Replaces columns of a parked event with the values in the JSON object "corrections". Operators call it, directly or
--- through outboxctl. The event stays parked until outbox_release is called.
+-- Replaces columns of a parked event with the values in the JSON object "corrections". A parked event is one that the relay
+-- cannot send, and that waits for an operator. Operators call this function, directly or through outboxctl. The event stays
+-- parked until outbox_release is called.
 --
 -- If the CDC relay has parked the event, the function changes the event in outbox_held. The column "place" orders the
 -- events in that table. The event keeps its place, so the later events of its aggregate stay behind it. The slot can repeat

@@ -1,17 +1,18 @@
 -- Keeps the relay from publishing the original of an event that an operator has discarded or corrected, if that event was a
--- fallback row. After a correction, only the corrected version may be published. outbox_resolve_held and
+-- fallback row. A fallback row is an event that the relay reads from the outbox table, because the slot may be unable to
+-- deliver it. After a correction, only the corrected version may be published. outbox_resolve_held and
 -- outbox_resume_repaired call this function.
 --
 -- The table outbox_held_discards lists the discarded and corrected events. For each one that was a fallback row, the
 -- function deletes the two things that could make the relay send the original:
 --
 -- 1. The row's entry in outbox_fallback. This entry is called a "flag", and tells the relay to publish the row.
--- 2. A duplicate of the event in outbox_held. A fallback row can reach the relay twice: the relay reads the row from the
---    outbox table, and the slot can also deliver the row's insert. After a restart, the relay may have read that insert,
---    and queued it in outbox_held behind the fallback row. The function keeps such a duplicate only if an operator has
---    corrected the duplicate itself. The comments below call the duplicate a "copy", but it is not a safety copy.
+-- 2. A second copy of the event in outbox_held, the table of the events that the relay cannot send yet. A fallback row can
+--    reach the relay twice: the relay reads the row from the outbox table, and the slot can also deliver the row's insert.
+--    After a restart, the relay may have read that insert, and queued it in outbox_held behind the fallback row. This
+--    queued copy stays only if an operator has corrected the copy itself.
 --
--- The caller has locked the slot's row in outbox_held_slots, so that no relay stores another duplicate meanwhile.
+-- The caller has locked the slot's row in outbox_held_slots, so that no relay queues another copy meanwhile.
 CREATE FUNCTION outbox_delete_repeats(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,8 +1,9 @@
 -- Discards a batch of undelivered events. outboxctl selects the events from the result of outbox_pending_events, and passes
 -- all batches in one transaction. event_ids and lsns identify the events, and is_last is true for the last batch.
 --
--- 1. The function deletes the events from outbox_held, where the CDC relay stores parked and held events. That table also
---    stores spilled events. Those cannot be discarded, so the function leaves them there.
+-- 1. The function deletes the events from outbox_held, where the CDC relay stores the events that it cannot send yet. That
+--    table also stores spilled events, which outboxctl spill has moved out of a stalled slot. Spilled events cannot be
+--    discarded, so the function leaves them there.
 -- 2. It records the deleted events in outbox_held_discards, so that the CDC relay omits them if the slot sends them again.
 -- 3. It marks the events' unpublished rows in the outbox table as published, and records their IDs in outbox_discarded.
 --    That record is for the command "outboxctl replay", which sends published rows again. The command omits the events in

@@ -1,5 +1,6 @@
 -- Discards parked events, so that the relay does not publish them and continues with the later events of their aggregates.
--- Returns the number of discarded events. Operators call it, directly or through outboxctl parked discard.
+-- A parked event is one that the relay cannot send, and that waits for an operator. The function returns the number of
+-- discarded events. Operators call it, directly or through outboxctl parked discard.
 --
 -- Each event must be parked, or must be waiting for its topic to become available. If any event is in another state, the
 -- function fails and changes nothing, because that event may be in flight to Kafka at this moment.
@@ -13,11 +14,12 @@
 -- 1. It deletes the events' entries from <outbox>_parked, which the polling relay uses, and from outbox_held, which the CDC
 --    relay uses. A transient event has no row in the outbox, so the event is then gone.
 -- 2. It marks the events that do have a row in the outbox as published.
--- 3. It prunes outbox_discarded. An entry is deleted if housekeeping has deleted the entry's event from the outbox.
+-- 3. It prunes outbox_discarded. An entry is no longer needed once the cleanup of old events has deleted its event from the
+--    outbox.
 -- 4. It records the IDs of the discarded events in outbox_discarded.
 --
--- The caller may lack the privilege for steps 3 and 4, because earlier releases of admin/1_roles.sql grant nothing on
--- outbox_discarded. The function then skips both steps, and raises a warning.
+-- The caller may lack the privilege for steps 3 and 4, because previously released versions of admin/1_roles.sql grant
+-- nothing on outbox_discarded. The function then skips both steps, and raises a warning.
 CREATE FUNCTION outbox_discard(event_ids uuid[], outbox regclass DEFAULT 'outbox')
 RETURNS integer
 LANGUAGE plpgsql

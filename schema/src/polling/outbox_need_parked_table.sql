@@ -1,6 +1,7 @@
--- Returns the table <outbox>_parked, in which the polling relay tracks an outbox's parked events. The public functions
--- outbox_release, outbox_discard and outbox_correct call this function. Each of them passes its own name as "called", so
--- that the error messages can show that name.
+-- Returns the table <outbox>_parked, in which the polling relay tracks an outbox's parked events. A parked event is one
+-- that the relay cannot send, and that waits for an operator. The public functions outbox_release, outbox_discard and
+-- outbox_correct call this function. Each of them passes its own name as "called", so that the error messages can show that
+-- name.
 --
 -- A missing table is not always an error, because the CDC relay parks events in outbox_held instead. If the table is
 -- missing, the result depends on whether outbox_held could have the events:

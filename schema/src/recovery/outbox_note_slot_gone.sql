@@ -1,7 +1,10 @@
--- Records a possible gap for each shard whose slot is lost, which means missing or invalidated. "slot" is the slot name
--- without the shard's suffix, and "shards" is the number of shards. admin/3_slot.sql, outbox_end_repair and
--- outbox_slot_gone call this function. Unlike outbox_slot_gone, this function does not restore safety copies, so the caller
--- can commit the gap before it starts to restore them.
+-- Records a possible gap for each shard whose slot is lost, which means missing or invalidated. A possible gap is a warning
+-- to the operator that the events of some period may never reach Kafka. "slot" is the slot name without the shard's suffix,
+-- and "shards" is the number of shards.
+--
+-- admin/3_slot.sql, outbox_end_repair and outbox_slot_gone call this function. outbox_slot_gone also restores undelivered
+-- events from their safety copies in outbox_copies. This function restores nothing, so the caller can commit the gap before
+-- it starts to restore events.
 --
 -- The table outbox_slots has a row for each known slot. This function deletes the row of a lost slot, and outbox_slot_made
 -- adds a row again after a new slot has been created. The function takes these steps:

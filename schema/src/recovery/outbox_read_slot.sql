@@ -1,6 +1,7 @@
 -- Returns the changes that a slot holds up to the LSN "upto": the inserts into "tables", and all transactional logical
--- decoding messages. It omits probes. It only peeks at the changes, so the slot does not advance. outbox_restore_events,
--- outbox_adopt and outboxctl use it to read undelivered events.
+-- decoding messages. It omits probes, which are the test rows that the connector writes to check the slot. The function
+-- only peeks at the changes, so the slot does not advance. outbox_restore_events, outbox_adopt and outboxctl use it to read
+-- undelivered events.
 --
 -- For an insert, the result has table_oid and column_texts, which maps each column's name to its value as text. For a
 -- logical decoding message, the result has prefix and content.

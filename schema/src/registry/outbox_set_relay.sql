@@ -21,10 +21,11 @@
 --    This function therefore stores a deadline in the registry's column messages_until, which lets the relay accept
 --    messages for up to one more day.
 -- 3. It cleans up each of this outbox's slots that OutboxCdcSource has left. The connector counts as having left a slot if
---    every outbox of the slot has the relay "polling" or "unknown". The function makes writers stop storing safety copies
---    for such a slot. It also deletes the connector's records of the slot, which are its heartbeats and its values in
---    outbox_slots. Old heartbeats would make the slot look stalled. The values in outbox_slots include the connector's last
---    confirmed LSN. If the slot later advanced beyond that LSN, it would look as if the slot had skipped WAL.
+--    every outbox of the slot has the relay "polling" or "unknown". For such a slot, the function makes writers stop
+--    storing safety copies, which preserve events in case the slot is lost. The function also deletes the connector's
+--    records of the slot, which are its heartbeats and its values in outbox_slots. Old heartbeats would make the slot look
+--    stalled. The values in outbox_slots include the connector's last confirmed LSN. If the slot later advanced beyond that
+--    LSN, it would look as if the slot had skipped WAL.
 CREATE FUNCTION outbox_set_relay(relay text, messages boolean DEFAULT NULL, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,7 @@
 -- Returns whether a running replay still has to send a row that was created in a given period. A replay is an operator's
 -- request to publish retained events again. The period runs from "starts" up to, but not including, "ends".
--- outbox_drop_partitions calls this function with the period of each daily partition, and keeps the partition if the result
--- is true.
+-- outbox_partition_kept_because calls this function with the period of a daily partition. outbox_drop_partitions keeps the
+-- partition if the result is true.
 CREATE FUNCTION outbox_is_replaying_day(outbox regclass, starts timestamptz, ends timestamptz) RETURNS boolean
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

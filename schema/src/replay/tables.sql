@@ -3,7 +3,7 @@
 --
 -- - "id" is sent with each replayed event, in the record header outboxReplayId.
 -- - "for_consumer" names the one consumer that is to apply the events again. The inboxes of other consumers skip a replayed
---   event as a duplicate. If the column is NULL, no consumer is exempt from that check for duplicates.
+--   event as a duplicate. If the column is NULL, every inbox that has already recorded the event skips it.
 -- - "events" is the number of events that were selected for the replay, and "sent" is the number that have been handed to
 --   the relay. If "sent" is lower in a completed replay, the remaining events were deleted from the outbox before the
 --   replay reached them.

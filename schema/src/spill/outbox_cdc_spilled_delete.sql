@@ -1,6 +1,7 @@
--- Deletes a range of a slot's spilled changes from outbox_held. A change is an event or a heartbeat. The connector
--- OutboxCdcSource calls this function after it has delivered those changes, or has stored them again as parked or held
--- events.
+-- Deletes a range of a slot's spilled changes from outbox_held. A spilled change is an event or a heartbeat that outboxctl
+-- spill has moved from a stalled slot into that table. The connector OutboxCdcSource calls this function once it has dealt
+-- with each change in the range. It has either delivered the change, or stored it again as a held event, which waits in
+-- outbox_held until it can be sent.
 --
 -- The column "place" numbers the spilled changes in the order in which the slot has sent them. These numbers are negative.
 -- The range consists of the places that are greater than the argument "after", and at most the argument "upto". The
@@ -14,9 +15,9 @@
 -- 2. It deletes the changes.
 -- 3. It sets published_at in the outbox rows of some delivered RETAINED events. Normally the housekeeping function
 --    outbox_mark_published does that. But that function skips the rows whose position is at most outbox_marks.baseline,
---    because they may have been written before the current slot was created. A skipped row would be reported as missed,
---    although its event has been delivered. This step therefore marks the delivered rows that outbox_mark_published would
---    skip.
+--    because they may have been written before the current slot was created. A skipped row would be reported as missed by
+--    the slot, although its event has been delivered. This step therefore marks the delivered rows that
+--    outbox_mark_published would skip.
 CREATE FUNCTION outbox_cdc_spilled_delete(slot text, after bigint, INOUT upto bigint, OUT events bigint)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off

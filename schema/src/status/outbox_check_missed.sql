@@ -1,10 +1,11 @@
--- Counts an outbox's missed rows, as outbox_missed_rows does, but examines at most 1,000 rows per call. It serves callers
--- that repeat the check often: the view outbox_status, and the CDC relay with each heartbeat.
+-- Counts an outbox's missed rows, which are unpublished rows that the slot may never have seen and that the relay will not
+-- send. Unlike outbox_missed_rows, this function examines at most 1,000 rows per call. It serves callers that repeat the
+-- check often: the view outbox_status, and the CDC relay with each heartbeat.
 --
--- A "candidate" is an unpublished row that was written before the slot could see it. The relay still delivers a candidate
--- that is a fallback row or a held event, because it reads those from tables instead of from the slot. Every other
--- candidate is a missed row. The result "missed" is the number of missed rows among the examined candidates. If the result
--- "is_finished" is false, more candidates may follow, so that number is only a lower bound.
+-- A "candidate" is an unpublished row that may have been written before the slot was created. The relay delivers two kinds
+-- of candidates without the slot: fallback rows, which outbox_fallback lists, and held events, which wait in outbox_held.
+-- Every other candidate is a missed row. The result "missed" is the number of missed rows among the examined candidates. If
+-- the result "is_finished" is false, more candidates may follow, so that number is only a lower bound.
 --
 -- The function examines the candidates in the order of the column "position". It starts at a stored position, which is
 -- called the bookmark. If "advances" is true, the function then moves the bookmark to the first missed row, or past the
