@@ -1,5 +1,5 @@
--- Returns the OIDs of a table and of its partitions at all levels. The checks of outbox_adopt use it to include the
--- triggers, indexes and constraints of the partitions.
+-- Returns the OIDs of a table and of its partitions at all levels. Child tables that use plain inheritance are included
+-- too. The checks of outbox_adopt use this function to include the triggers, indexes and constraints of the partitions.
 CREATE FUNCTION outbox_adoption_tables(source regclass) RETURNS oid[]
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,6 +1,6 @@
 -- Counts the rows of an adopted table that have yet to be forwarded to the outbox ("unsent"), and all rows of that table
--- ("total"). outbox_adopt uses the counts to plan and report an adoption, and outbox_check_adoptions uses them to find rows
--- that were missed.
+-- ("total"). An adopted table is an application's own table whose inserts a trigger forwards to an outbox. outbox_adopt
+-- uses the counts to plan and report an adoption, and outbox_check_adoptions uses them to find rows that were missed.
 CREATE FUNCTION outbox_count_unsent(adoption outbox_adoptions, OUT unsent bigint, OUT total bigint)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,6 @@
--- Makes one attempt to lock a table against writers, and returns whether it got the lock. outbox_adopt calls it in a loop
--- while a table is being adopted. outbox_end_adoption and outbox_await_writers call it too.
+-- Makes one attempt to lock a table against writers, and returns whether it got the lock. outbox_adopt calls this function
+-- in a loop while it adopts an application's table, that is, while it sets up a trigger that forwards the table's inserts
+-- to an outbox. outbox_end_adoption and outbox_await_writers call this function too.
 --
 -- 1. The function takes a SHARE UPDATE EXCLUSIVE lock. That lock blocks no writer, and makes PostgreSQL cancel an
 --    autovacuum of the table.

@@ -1,18 +1,17 @@
--- Moves the rows that wait in outbox_adoption_held to outbox_adoption_queue, and returns the number of queued events.
--- outbox_queue_backlog and outbox_adoption_step call this function while the procedure outbox_adopt runs. That procedure
--- adopts an application's table, which means that a trigger forwards the table's inserts to an outbox. Until an adoption
--- has finished, its events wait in outbox_adoption_queue.
+-- Queues the events for the rows that an adopted table's trigger could not forward, and returns the number of queued
+-- events. An adopted table is an application's own table whose inserts a trigger forwards to an outbox. The procedure
+-- outbox_adopt sets up the adoption, and calls this function through outbox_queue_backlog and outbox_adoption_step. Until
+-- the adoption has finished, its events are queued in the table outbox_adoption_queue.
 --
--- If the trigger cannot forward a row, it stores a JSON copy of the row in outbox_adoption_held. There are two kinds of
--- copy:
+-- If the trigger cannot forward a row, it stores a JSON copy of the row in outbox_adoption_held. That happens in two cases:
 -- - An inserted row does not fit the mapping from the table's columns to the fields of an event, for example because a
 --   column was renamed. The table's columns may change again before this function runs. Such a change affects the row in
 --   the adopted table, but not the JSON copy. This function therefore reads the row from the adopted table, and uses the
 --   copy only if the row has been deleted.
 -- - An updated row describes a different event than before, or does not fit the mapping. The operator decides whether
 --   updates are sent, with the argument send_updates of outbox_adopt. If send_updates is true, this function queues the
---   updated row as a new event. If send_updates is false, the function only deletes the copy. If the operator has not
---   decided yet, the copy stays in outbox_adoption_held.
+--   updated row as a new event. If send_updates is false, the function only deletes the copy. If send_updates is NULL, the
+--   operator has not decided yet, and the update stays held in outbox_adoption_held.
 CREATE FUNCTION outbox_queue_held(adoption outbox_adoptions) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -6,10 +6,11 @@
 -- The function checks these conditions, in the order of that procedure:
 -- 1. The old and the new number of shards differ.
 -- 2. The slots and publications of the old and the new shards work.
--- 3. The outbox has no held events, because the new shards would not send them.
+-- 3. The outbox has no held events, which are undelivered events that are stored in the table outbox_held. The connectors
+--    of the new shards would not send them.
 -- 4. No open transaction has a snapshot that is older than the new publications. A REPEATABLE READ or SERIALIZABLE
 --    transaction with such a snapshot cannot see these publications. The write functions would conclude that the
---    publications are missing, and would keep that transaction's events in the table as fallback rows.
+--    publications are missing, and would keep that transaction's rows in the outbox table instead of relying on the slots.
 -- 5. The old slots have confirmed all the WAL before the start of the new slots. The new slots cannot deliver the events in
 --    that WAL.
 -- 6. No connector is reading an old or a new slot.

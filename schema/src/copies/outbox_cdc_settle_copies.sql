@@ -1,6 +1,7 @@
--- Processes the safety copies of a slot's events. The function restores one batch of copies whose events the slot has lost,
--- deletes one batch of copies whose events are delivered, and returns the two numbers. OutboxCdcSource, outboxctl spill and
--- outbox_beat call it. max_rows limits each batch, for each outbox.
+-- Restores one batch of safety copies whose events the slot has lost, and deletes one batch of copies whose events are
+-- delivered. Returns the numbers of restored and deleted copies. A safety copy is a row of outbox_copies that preserves an
+-- event in case the slot is lost. OutboxCdcSource, outboxctl spill and outbox_beat call this function. max_rows limits each
+-- batch, for each outbox.
 --
 -- Each copy has the LSN at which it was written. The function compares that LSN with two others:
 -- - The slot's restart_lsn. A transaction that wrote before restart_lsn has committed before the slot's
@@ -9,10 +10,11 @@
 --   written at or after read_from, the event is delivered. An earlier event may have been skipped instead.
 --
 -- The function takes these steps:
--- 1. It turns the copies of the lost events into fallback rows (see outbox_restore_copies).
+-- 1. It turns the copies of the lost events into fallback rows, which the relay reads from the outbox table instead of from
+--    the slot (see outbox_restore_copies).
 -- 2. It deletes the copies from read_from up to restart_lsn, because their events are delivered.
--- 3. If the table outbox_copies is large, the function stores in outbox_bookmarks the LSN that step 2 has reached. The next
---    call starts at that LSN, so that it does not have to step over the deleted rows.
+-- 3. If step 1 has restored nothing and the table outbox_copies is large, the function stores in outbox_bookmarks the LSN
+--    that step 2 has reached. The next call starts at that LSN, so that it does not have to step over the deleted rows.
 --
 -- If the slot has been recreated, its position has advanced without any delivery, so step 2 must delete nothing. The
 -- function recognizes a recreated slot because its confirmed_flush_lsn is ahead of outbox_slots.relay_lsn, the highest LSN

@@ -1,5 +1,6 @@
--- Records that the rule for storing safety copies has changed, by setting outbox_copying.enabled_at to the current time. If
--- the slot is lost, only the events that were written after enabled_at are assumed to have copies.
+-- Records that the rule for storing safety copies has changed, by setting outbox_copying.enabled_at to the current time. A
+-- safety copy is a row of outbox_copies that preserves an event in case the slot is lost. After such a loss, only the
+-- events that were written after enabled_at are assumed to have copies.
 --
 -- The rule is that writers store copies once Kafka has acknowledged nothing for a certain delay. The rule changes in two
 -- cases:

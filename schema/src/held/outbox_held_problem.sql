@@ -1,8 +1,13 @@
 -- Returns the code and the message of the first problem with an outbox's held or spilled events, for the view
--- outbox_status. Both are NULL if there is no problem. The problems are checked in this order:
+-- outbox_status. Both are NULL if there is no problem.
 --
--- 1. held_stranded: there are held or spilled events, but no connector sends them. Spilled events are the rows of
---    outbox_held with a negative "place".
+-- Both kinds of event wait in the table outbox_held. A held event is one that the CDC relay has read but cannot send yet. A
+-- spilled event is one that "outboxctl spill" has moved out of the slot. The column "place" is a sequence number, which is
+-- positive for held events and negative for spilled events.
+--
+-- The problems are checked in this order:
+--
+-- 1. held_stranded: there are held or spilled events, but no connector sends them.
 -- 2. topic_denied or topic_missing: the connector may not write to the events' topic, or the topic does not exist.
 -- 3. topic_held: several events of a topic have failed, so all events of that topic wait behind a parked event.
 -- 4. topic_unavailable: a partition of the topic has no leader, or too few in-sync replicas.

@@ -4,7 +4,8 @@
 --
 -- The result is NULL in two cases, in which the confirmed LSNs do not prove that the earlier events were published:
 --
--- - A slot has skipped changes, because something other than the relay has advanced or recreated the slot.
+-- - A slot has skipped changes, because something other than the relay has advanced or recreated the slot. The function
+--   also records this skip, by calling outbox_note_slot_skip.
 -- - A shard has no slot. That shard may have published less than the other shards have confirmed.
 CREATE FUNCTION outbox_confirmed(slot name, shards integer) RETURNS pg_lsn
 LANGUAGE sql VOLATILE SECURITY DEFINER

@@ -6,8 +6,8 @@
 --      privileges, so this grant gives no role access to data that the role could not access anyway.
 --    - The objects in the array keeps_default_privileges keep the privileges with which they were created.
 --    - On all other objects, PUBLIC loses its privileges.
--- 2. The block grants SELECT on each new table to the roles that can read all of inbox_parked. Those roles may be making
---    backups, and pg_dump fails if it cannot read a table.
+-- 2. The block grants SELECT on each new table to the roles that have been granted SELECT on the table inbox_parked. Those
+--    roles may be making backups, and pg_dump fails if it cannot read a table.
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');

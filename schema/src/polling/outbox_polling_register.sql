@@ -36,12 +36,13 @@ $function$;
 COMMENT ON FUNCTION outbox_polling_register(regclass, boolean) IS
   'Private: registers the polling relay, and returns a warning for its log or NULL.';
 
--- Deletes the obsolete flags of a polled outbox. A flag is a row of outbox_fallback that marks an outbox row as a fallback
--- row. The flag is obsolete once its outbox row is published or deleted.
+-- Deletes the obsolete flags of a polled outbox. A flag is an entry in outbox_fallback that tells a CDC relay to read a row
+-- from the outbox table instead of from the slot. The flag is obsolete once its outbox row is published or deleted.
 --
 -- The function outbox_prune_flags has the same purpose, but examines all flags at once. This variant limits its work,
 -- because outbox_polling_register calls it repeatedly. It examines the flags in pages of 1,000, and stops after 300 pages
--- or after a page without an obsolete flag. The next call continues after the last page that was examined.
+-- or after a page without an obsolete flag. The next call continues after the last page that was examined, or starts at the
+-- beginning if this call has reached the end of the flags.
 --
 -- Several tasks of the polling relay can call the function at the same time, so it tries to take an advisory lock for the
 -- outbox. If another task holds the lock, that task is already doing this work, and the function returns at once.

@@ -1,9 +1,9 @@
 -- Marks a slot as being in repair, so that writers and OutboxCdcSource do not use it until outbox_end_repair is called. The
 -- script recovery/repair_slot.sql calls this function before it changes or drops the slot.
 --
--- The function also prepares for the possible gap that the repair may later record. A gap covers the period whose events
--- may be lost. It normally excludes the time during which writers were meant to store safety copies, because the events of
--- that time can be restored from their copies.
+-- The repair may later record a gap, which is a period whose events may be lost. A gap normally excludes the time during
+-- which writers were meant to store safety copies. A safety copy is a row of outbox_copies from which a lost event can be
+-- restored.
 --
 -- That exclusion is unsafe if a program other than the connector has advanced the slot, because writers may then have
 -- stopped storing copies. For example, they stop when Debezium's PostgresConnector takes over the slot.

@@ -1,9 +1,10 @@
--- Records a possible gap for the outboxes of a slot. The view outbox_status shows "reason" to the operator. The callers of
--- this function are OutboxCdcSource, outboxctl and other functions of this schema.
+-- Records a possible gap, which is a period whose events may have been lost, for the outboxes of a slot. The view
+-- outbox_status shows "reason" to the operator. The callers of this function are OutboxCdcSource, outboxctl and other
+-- functions of this schema.
 --
--- A gap covers the period during which events may have been lost. This function records the whole period, even if some of
--- the events in that period have safety copies. To record the loss of a slot, callers use outbox_record_gap instead. That
--- function can leave out the part of the period in which every event has a copy, because those events can be restored.
+-- This function records the whole period, even if some of its events have safety copies. A safety copy is a row of
+-- outbox_copies from which a lost event can be restored. To record the loss of a slot, callers use outbox_record_gap
+-- instead. outbox_record_gap can leave out the part of the period in which every event has a copy.
 CREATE FUNCTION outbox_note_gap(slot text, reason text) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

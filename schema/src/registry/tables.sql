@@ -4,17 +4,18 @@
 -- - slot_name and publication_name lack the suffix of a shard. The view outbox_shards has the full names.
 -- - relay is "cdc" or "polling" once a relay of that kind has registered, and "switching" once relays of both kinds have
 --   registered. relay_since is the time at which that value, or the slot, was last changed.
--- - messages_until is the latest commit time of a logical decoding message that the relay accepts. It is infinity while the
---   relay is configured to read such messages, and only then does the write function <table>_emit write them. When the
---   function stops writing messages, open transactions can still commit some. The column then gets a finite time, which is
---   the deadline for those commits.
+-- - messages_until is the latest commit time of a logical decoding message that the relay accepts. The value is infinity
+--   while the relay is configured to read such messages. The write function <table>_emit writes messages only while the
+--   value is infinity. When the relay is no longer configured to read messages, open transactions can still commit some.
+--   The column then gets a finite time, which is the deadline for those commits.
 -- - publication_entry identifies the catalog rows that put the table into its publications. The CDC relay computes the
 --   value with the function outbox_publication_entry, and stores it each time it checks the outbox. If the function later
 --   returns a different value, a publication has been changed.
 -- - retired_after is set while the outbox's slot is retired, which means given up on purpose. The script
 --   recovery/retire_slot.sql sets it to the last value of the outbox's column "position", and admin/3_slot.sql clears it.
---   In between, writers store every event as a fallback row.
--- - possible_gap and possible_gap_at are the reason and the time of the latest possible gap.
+--   In between, writers keep every row in the outbox table, and flag it with an entry in outbox_fallback. The next relay
+--   reads the flagged rows from the outbox table.
+-- - possible_gap and possible_gap_at are the reason and the time of the latest warning that events may have been lost.
 -- - adopted_publication names the publication of an earlier connector, if outbox_adopt took it over together with that
 --   connector's slot. Other programs may need the updates and deletes that this publication includes, so outboxctl neither
 --   restricts the publication to inserts nor drops it.

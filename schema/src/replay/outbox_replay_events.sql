@@ -3,11 +3,11 @@
 -- is false if the event is so large that the outbox's size limit leaves no room for those headers.
 --
 -- The function leaves out these rows:
--- - Rows that the relay has yet to send from the table. Under CDC these are the fallback rows, and under polling they are
---   all unpublished rows.
+-- - Rows that the relay has yet to send from the table. Under polling, these are all unpublished rows. Under CDC, they are
+--   the fallback rows, which are listed in outbox_fallback because the relay cannot rely on the slot to deliver them.
 -- - Copies that an earlier replay has made. With the polling relay, a replay works by inserting a copy of each selected
 --   row. Such a copy has the header __outbox.eventId.
--- - Parked events that an operator has discarded, unless the argument "ids" names them.
+-- - Events that an operator has discarded, unless the argument "ids" names them.
 CREATE FUNCTION outbox_replay_events(
   ids uuid[] DEFAULT NULL, aggregate_type text DEFAULT NULL, aggregate_id text DEFAULT NULL, event_type text DEFAULT NULL,
   since timestamptz DEFAULT NULL, until timestamptz DEFAULT NULL, outbox regclass DEFAULT 'outbox')

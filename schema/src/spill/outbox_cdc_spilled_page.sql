@@ -1,11 +1,14 @@
 -- Returns the next page of a slot's spilled changes to the connector OutboxCdcSource, in the order in which the slot
--- delivered them. A change is a spilled event or heartbeat. The column "place" is the change's sequence number, and the
--- page begins with the first change whose place is greater than the argument "after". The page ends after "max_rows"
--- changes, or with the change that brings the page's size to at least "max_bytes".
+-- delivered them. A spilled change is an event or a heartbeat that "outboxctl spill" has moved from the slot to the table
+-- outbox_held.
+--
+-- The column "place" is the change's sequence number, which is negative for spilled changes. The page begins with the first
+-- change whose place is greater than the argument "after". The page ends after "max_rows" changes, or with the change that
+-- brings the page's size to at least "max_bytes".
 --
 -- "session" identifies the connector's current connection to the slot. The connector must have registered that session with
--- outbox_cdc_spill_reader. This function fails if a spill has run since that registration, or if another session has been
--- registered.
+-- outbox_cdc_spill_reader. This function fails if "outboxctl spill" has moved more changes since that registration, or if
+-- another session has been registered.
 --
 -- In the result, "micros" is the commit time in microseconds since 1970. "change" is the pgoutput message with the change
 -- itself, or NULL for a heartbeat. "relation" is the pgoutput message that describes the change's table.

@@ -1,5 +1,6 @@
 -- Returns the sequence number (outbox_held.place) of the first spilled change of a transaction, or NULL if the slot has no
--- spilled change of that transaction. The transaction is identified by its ID and by its commit time, in microseconds since
+-- spilled change of that transaction. A spilled change is an event or a heartbeat that "outboxctl spill" has moved from the
+-- slot to the table outbox_held. The transaction is identified by its ID and by its commit time, in microseconds since
 -- 1970.
 --
 -- The connector OutboxCdcSource calls this function when it connects to the slot. The connector's offset in Kafka Connect

@@ -1,8 +1,10 @@
 -- Returns the number of an outbox's fallback rows and the creation time of the oldest, for the view outbox_status. "shards"
--- is the outbox's number of shards.
+-- is the outbox's number of shards. A fallback row is an event that the relay has to read from the outbox table instead of
+-- from the slot, for example because no slot was working when the event was written.
 --
--- Each fallback row has a flag, which is an entry in outbox_fallback. A flag can outlive its row, so the function does not
--- just count the flags, but looks up their rows. Above 10,000 rows, it estimates the number instead.
+-- Each fallback row has a flag, which is an entry in outbox_fallback. A flag can remain after its row has been published or
+-- deleted. The function therefore looks up the row of each flag, and counts only the unpublished rows. Above 10,000 rows,
+-- it estimates the number instead.
 CREATE FUNCTION outbox_count_fallback(outbox regclass, shards integer, OUT events bigint, OUT oldest timestamptz)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off

@@ -1,6 +1,6 @@
 -- Returns the number of an outbox's events in outbox_held whose column "state" has one of the given values, such as
--- "parked" or "spilled". Above 10,000 events, it estimates the number instead of counting further. The view outbox_status
--- uses it to count the parked events.
+-- "parked". That table holds undelivered events that have been taken out of the slot. Above 10,000 events, the function
+-- estimates the number instead of counting further. The view outbox_status uses this function to count the parked events.
 CREATE FUNCTION outbox_count_held(outbox regclass, states text[]) RETURNS bigint
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off

@@ -1,14 +1,22 @@
 -- Shows the state of each registered outbox: its relay, how late its events are, and any problem that needs an operator.
 -- Operators, the monitor and outboxctl read this view. The function outbox_read_status computes its rows.
 --
+-- Under CDC, an undelivered event is either still in the slot, or waits in a table:
+-- - A fallback row waits in the outbox table, for example because no slot was working when the event was written.
+-- - A parked event could not be published, and waits in the table outbox_held until it is retried or discarded.
+-- - A held event waits in outbox_held, either behind a parked event or for its topic to become available.
+-- - A spilled event waits in outbox_held, because "outboxctl spill" has moved it there from the slot.
+--
+-- These columns need an explanation:
+--
 -- - relay is the kind of relay that has registered in outbox_registry. It is "unknown" until a relay has registered, and
 --   "switching" once both a CDC relay and a polling relay have registered.
 -- - slot_name and publication_name are the names in outbox_registry. If the outbox has several shards, each shard's slot
 --   and publication have that name plus a suffix for the shard. The column slots lists the full names of the slots.
 -- - max_event_age is an upper bound on the age of the undelivered events. The paragraph after this list explains how it is
 --   computed under CDC.
--- - relay_delay is computed like max_event_age, but ignores fallback rows and parked events. Spilled events still count. So
---   do held events, which wait behind a parked event or for their topic to become available.
+-- - relay_delay is computed like max_event_age, but ignores fallback rows and parked events. It includes spilled and held
+--   events.
 -- - heartbeat_age shows whether the CDC relays still write heartbeats. The view takes the newest heartbeat of each shard,
 --   and reports the age of the oldest of these.
 -- - possible_gap is the latest reason why events may have been lost. If the start of the affected period is known, the text
@@ -16,9 +24,9 @@
 -- - quarantined_events counts how often an event was quarantined. An event that the relay sends to the quarantine topic
 --   twice is counted twice.
 -- - unfinished_check is the code of a problem that has been neither found nor ruled out yet, or NULL. The only such code is
---   rows_missed, which stands for RETAINED rows that the relay never read from the slot. The search for those rows cannot
---   finish at once if the outbox has too many unpublished rows. The CDC connector then continues the search, and examines
---   another 1,000 rows with each heartbeat.
+--   rows_missed, which stands for unpublished rows that the slot may never have seen, for example because they are older
+--   than the slot. The search for those rows cannot finish at once if the outbox has too many unpublished rows. The CDC
+--   connector then continues the search, and examines another 1,000 rows with each heartbeat.
 --
 -- Under CDC, the view cannot see the events that wait in the WAL, so it estimates their age from heartbeats. A slot
 -- delivers in commit order. Once it has delivered a heartbeat, every event that is still in the slot was committed after

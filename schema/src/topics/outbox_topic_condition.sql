@@ -1,10 +1,10 @@
--- Returns the text of an SQL condition that is true if the outbox accepts a topic as an explicit topic. An explicit topic
--- is a topic that a writer names for an event. The condition tests a variable or column named "topic". The condition
--- becomes part of the generated write functions, and other functions use it to list or check the accepted topics.
+-- Returns the text of an SQL condition that checks an explicit topic, which is a topic that a writer names for an event.
+-- The condition is true if the outbox accepts the topic in a variable or column named "topic". The condition becomes part
+-- of the generated write functions, and other functions use it to list or check the accepted topics.
 --
 -- Each relay lists the explicit topics that it publishes in its setting explicit.topics. That list is called the relay's
--- "declaration", and is stored in outbox_relay_topics. A topic is accepted only if it is in the declaration of every
--- current relay. The registry decides which relays are current:
+-- "declaration", and is stored in outbox_relay_topics. A topic is accepted only if it matches the declaration of every
+-- current relay. A relay that has not stored a declaration yet is ignored. The registry decides which relays are current:
 -- - A CDC relay is current if the registry says 'cdc' or 'switching', and the relay reads the slot of one of the outbox's
 --   shards. 'switching' means that both kinds of relay have registered.
 -- - The polling relays are current if the registry says 'polling' or 'switching'. They count as one relay, whose

@@ -3,11 +3,15 @@
 -- outbox's row in outbox_registry. outbox_generate_functions calls this function.
 --
 -- <table>_append implements the write mode RETAINED, and always writes rows that stay in the table. <table>_write
--- implements TRANSIENT, and <table>_emit implements WAL_MESSAGE. These two functions use their own mode only if the relay
--- can read events in that mode. What they write therefore depends on the registry:
+-- implements TRANSIENT, which inserts a row and deletes it at once. <table>_emit implements WAL_MESSAGE, which writes a
+-- logical decoding message.
+--
+-- <table>_write and <table>_emit use their own mode only if the relay can read events in that mode. What they write
+-- therefore depends on the registry:
 --
 -- - With a polling relay, they write rows that stay in the table.
--- - If a CDC relay and a polling relay have both registered (entry.relay is 'switching'), they write fallback rows.
+-- - If a CDC relay and a polling relay have both registered (entry.relay is 'switching'), they write fallback rows. A
+--   fallback row stays in the table, and is listed in outbox_fallback so that a CDC relay reads it from the table.
 -- - If the slot has been dropped on purpose (entry.retired_after is set), they also write fallback rows.
 -- - In all other cases, they first check that the outbox's slots work. If the slots work, each function writes in its own
 --   mode. If not, it writes fallback rows.
@@ -20,8 +24,8 @@
 -- - The table's constraints use only columns that a message also contains. A message could not be checked against a
 --   constraint on any other column.
 --
--- A partitioned outbox gets no <table>_write. Under SERIALIZABLE, that function uses ctid to delete the rows that it has
--- just inserted, and a ctid is not unique across partitions.
+-- A partitioned outbox gets no <table>_write. In some cases, such as under SERIALIZABLE, that function uses ctid to delete
+-- the rows that it has just inserted, and a ctid is not unique across partitions.
 --
 -- The check of the slots reads each slot's statistics. By default, a long transaction would keep seeing the statistics as
 -- it first read them. To prevent that, <table>_write and <table>_emit set stats_fetch_consistency to none on PostgreSQL 15
