@@ -1,6 +1,7 @@
--- Records that rows of an adopted table have been forwarded to the outbox, by listing their IDs in outbox_adoption_rows.
--- Some adoptions record this in the adopted table itself, by setting a column that marks the row as published. outbox_adopt
--- uses this function for the adoptions that do not.
+-- Records that rows of an adopted table have been forwarded to the outbox, by listing their IDs in outbox_adoption_rows. An
+-- adopted table is an application's own table whose inserts a trigger forwards to an outbox. outbox_adopt uses this
+-- function if it does not mark the forwarded rows as published in the adopted table itself. It also uses the function to
+-- list the rows that it treats as already sent.
 --
 -- Each entry of the list also gets a fingerprint, which consists of hashes of the row's content. If the application later
 -- reuses the ID for another event, the fingerprint tells the two events apart.

@@ -11,13 +11,16 @@
 -- 2. It returns if the database has a transaction that is prepared for two-phase commit. When a transaction is prepared,
 --    its locks change their holder. A listed writer could thus seem to have ended, although it has not committed.
 -- 3. If the list is empty, the last position is settled. Otherwise, the function stores the last position together with the
---    list. The stored position is settled as soon as a later call finds that all listed transactions have ended.
+--    list. Later calls keep that stored position and list until all listed transactions have ended. The stored position is
+--    then settled.
 -- 4. If a position is settled, the function scans for the first unpublished row. It moves the bookmark to that row, or to
 --    just after the settled position, whichever is lower.
 --
 -- The scan of step 4 normally starts at the bookmark, so it misses an earlier row that someone has marked as unpublished
 -- again. To find such a row, the relay treats the bookmark as expired every 10 minutes (see outbox_bookmark). The scan then
 -- starts at the beginning of the outbox.
+--
+-- The function does nothing unless the isolation level is READ COMMITTED.
 CREATE FUNCTION outbox_advance_waiting_bookmark(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off

@@ -13,11 +13,11 @@
 --   server has a different start time, for example because a dump was restored on another server.
 --
 -- The table is unlogged, so it writes no WAL, and a publication FOR ALL TABLES does not include it. A crash empties the
--- table, but a lost bookmark only makes the next scan slower. The table also holds one kind of row that is not a bookmark.
--- Writers store safety copies once Kafka has acknowledged nothing for a certain delay. When that delay changes,
--- outbox_note_new_rule stores a list of the open transactions here, because they may have written events without copies.
--- The list is needed only until those transactions have ended. A crash ends them, so losing the list in a crash is harmless
--- too.
+-- table, but a lost bookmark only makes the next scan slower.
+--
+-- Some rows are not bookmarks, but hold other state that a crash may safely erase. For example,
+-- outbox_advance_waiting_bookmark and outbox_note_new_rule each store a list of open transactions here, in the column
+-- basis. Such a list is needed only until its transactions have ended, and a crash ends them.
 CREATE UNLOGGED TABLE outbox_bookmarks (
   subject        text        NOT NULL,
   scope          text        NOT NULL,

@@ -3,6 +3,12 @@
 -- an operator can call it manually. The argument "acknowledged" is the acknowledged time, which is the time up to which
 -- Kafka has acknowledged every record.
 --
+-- A connector may have to handle three kinds of stored events:
+-- - A safety copy is a row of outbox_copies, from which an event can be restored if the slot is lost.
+-- - A spilled event is one that "outboxctl spill" has moved from a stalled slot into outbox_held, to release WAL. To spill
+--   a slot is to move its events in this way.
+-- - A held event is one that the connector has stored in outbox_held, because it cannot send the event yet.
+--
 -- A connector tells the function what it supports through two settings of its transaction. An operator's call has neither
 -- setting.
 -- - outbox.healthy_age is the greatest age that the acknowledged time can reach while the connector is healthy. Only a

@@ -1,5 +1,6 @@
--- Cleans up fallback rows that the CDC relay does not have to read again. The connector OutboxCdcSource calls this function
--- when Kafka has acknowledged the rows' events, or when those events have been stored in outbox_held to be sent later.
+-- Cleans up fallback rows that the CDC relay does not have to read again. A fallback row is an event that stays in the
+-- outbox table because the slot cannot deliver it. The connector OutboxCdcSource calls this function when Kafka has
+-- acknowledged the rows' events, or when those events have been stored in outbox_held to be sent later.
 --
 -- Each fallback row has a "flag", which is a row of outbox_fallback that marks the outbox row as a fallback row. The
 -- arguments "lsns", "positions" and "ids" are parallel arrays that identify the flags. The function works in four steps:

@@ -3,8 +3,10 @@
 -- connector reads logical decoding messages. "carries_bytes" says whether the connector can publish binary payloads and
 -- tombstones. If carries_bytes is NULL, the value that an earlier call has recorded stays unchanged.
 --
--- The steps below use three terms:
+-- The steps below use these terms:
 --
+-- - A possible gap is a warning in the view outbox_status that some events may never reach Kafka.
+-- - A fallback row is an event that stays in the outbox table because the slot cannot deliver it.
 -- - A flag is a row of outbox_fallback. It marks an outbox row as a fallback row, and holds an LSN. The relay publishes the
 --   fallback row before any change at or after that LSN.
 -- - A flag is inherited if it comes from a restored dump or an upgraded cluster. Its LSN then belongs to another WAL, and
@@ -18,9 +20,9 @@
 --    deliver the outbox's rows. An outbox was never given a slot if it has no registered relay, its slot name is still the
 --    default "outbox", and no slot of that name exists or is recorded in outbox_slots.
 -- 2. It records a possible gap if the server has been promoted, restored or upgraded since the previous call, because each
---    of those can undo commits. It also checks whether the slot has skipped WAL that the relay never confirmed, which can
---    be a possible gap too (see outbox_note_slot_skip). It then stores the connector's publication and the server's
---    identity in outbox_slots.
+--    of those can undo commits. It can also record a possible gap if the slot has skipped WAL that the relay never
+--    confirmed (see outbox_note_slot_skip). It then stores the connector's publication and the server's identity in
+--    outbox_slots.
 -- 3. It gives new LSNs to the inherited flags. The fallback rows of those flags are older than everything in this server's
 --    WAL, so the flags get the lowest LSNs, in their existing order. Finding the inherited flags takes a scan of
 --    outbox_fallback. If that table is large, the function stores a bookmark to show that this server has examined the

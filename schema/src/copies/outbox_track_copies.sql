@@ -1,6 +1,6 @@
 -- Adds a row for a slot to outbox_copying, unless the slot already has one. That table holds each slot's state for safety
--- copies. The functions that handle heartbeats, spills and the restoring of copies call this function before they use the
--- row.
+-- copies. A safety copy is a stored copy of an event, from which the event can be restored if the slot is lost. The
+-- functions that handle heartbeats, serve "outboxctl spill" or restore copies call this function before they use the row.
 --
 -- The row's column read_from is an LSN after which the slot has skipped no WAL. The slot itself delivers the events after
 -- that LSN, so only earlier events have to be restored from their safety copies. The initial value of read_from depends on

@@ -34,7 +34,7 @@ COMMENT ON COLUMN outbox_copies.event IS 'The row by column name. A column that 
 -- because the slot cannot deliver their events. "The connector" is the CDC relay that reads the slot.
 --
 -- Writers store copies when Kafka has acknowledged nothing for a certain delay. An operator can set that delay with
--- outbox_set_copy_after. The default is 30 seconds, or healthy_age if that is longer.
+-- outbox_set_copy_after. The default is 30 seconds, or the value of the column healthy_age if that is longer.
 --
 -- - system_identifier identifies the PostgreSQL cluster to which the LSNs of the copies belong.
 -- - read_from is the LSN since which the slot has skipped no WAL. The slot delivers the events after that LSN, so only
@@ -47,8 +47,9 @@ COMMENT ON COLUMN outbox_copies.event IS 'The row by column name. A column that 
 -- - relay_cluster is the system identifier and the timeline at the last heartbeat, as outbox_cluster() returns them. If the
 --   server's current timeline differs, a standby has been promoted since that heartbeat. A promotion can undo commits
 --   together with their copies, so the copies then do not prove that no event was lost.
--- - enabled_at is the time at which healthy_age or the operator's delay last changed. If the slot is lost, no event from
---   before that time is assumed to have a copy.
+-- - enabled_at is the time since which all writers follow the current rule for copying. The rule consists of healthy_age
+--   and the operator's delay. The column is set when the rule changes, and outbox_note_acknowledged can move it forward
+--   afterwards. If the slot is lost, no event from before enabled_at is assumed to have a copy.
 -- - forced_at is set if outboxctl spill could not advance the slot to release its WAL. Writers store copies from that time
 --   on, whatever the delay, until acknowledged_at is later than forced_at.
 -- - spilled_at and copied_lsn record the progress of outboxctl spill, which either moves a slot's events into the table

@@ -5,10 +5,11 @@
 -- entry is stale: a row that the relay never received could be marked as published, or left out of a resend. Both functions
 -- therefore call this function first. It detects two cases:
 --
--- 1. There are fallback rows above the baseline, and no relay has registered for the outbox. This happens if Debezium's
---    PostgresConnector reads the slot, because that connector does not register. Suppose that its slot is lost and then
---    recreated. The events that were written while the slot was lost are fallback rows, which PostgresConnector does not
---    publish. These rows are the only sign that the slot was recreated.
+-- 1. There are fallback rows above the baseline, and no relay has registered for the outbox. A fallback row is an event
+--    that stays in the outbox table because the slot cannot deliver it. This case occurs if Debezium's PostgresConnector
+--    reads the slot, because that connector does not register. Suppose that its slot is lost and then recreated. The events
+--    that were written while the slot was lost are fallback rows, which PostgresConnector does not publish. These rows are
+--    the only sign that the slot was recreated.
 -- 2. A table was attached to the outbox as a partition, and already had unpublished rows above the baseline. Those rows
 --    were not inserted into the outbox, so they have not reached any slot. Attaching the table created its row in
 --    pg_inherits. The function therefore looks for outbox rows whose xmin is at least as old as the xmin of that catalog

@@ -3,8 +3,8 @@
 -- passes the previous "reached" as "after". Such a series of calls is a "run".
 --
 -- The first call of a run, in which "after" is -infinity, begins with inbox_unpark_applied. That function deletes the dead
--- letters of the messages that were applied before "until". Later calls skip this step, because it reads all of
--- inbox_parked, the table of dead letters.
+-- letters of the messages that were applied before "until". A dead letter is a message that a consumer could not apply, and
+-- has set aside with a row in inbox_parked. The step runs only once for a run, because it reads all of inbox_parked.
 --
 -- How the function deletes the inbox rows depends on the table:
 -- - If the inbox has no partitions, the function deletes individual rows.

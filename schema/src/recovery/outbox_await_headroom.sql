@@ -1,7 +1,8 @@
--- Pauses a restore of safety copies while any slot is close to its WAL limit, max_slot_wal_keep_size. The script
--- admin/3_slot.sql calls this function before each batch of copies that it restores. Restoring writes WAL, which every slot
--- of the server has to retain, so a restore could invalidate a slot. Waiting helps because a slot whose reader is running
--- releases that WAL after a while.
+-- Pauses a restore of safety copies while any slot is close to its WAL limit, max_slot_wal_keep_size. A safety copy is a
+-- stored copy of an event, from which the event is restored after its slot was lost. The script admin/3_slot.sql calls this
+-- function before each batch of copies that it restores. Restoring writes WAL, which every slot of the server has to
+-- retain, so a restore could invalidate a slot. Waiting helps because a slot whose reader is running releases that WAL
+-- after a while.
 --
 -- A slot's "headroom" (safe_wal_size) is the number of bytes of WAL that can still be written before the slot exceeds the
 -- limit. A slot's "reserve" is the headroom that the slot must have for the restore to continue. By default, the reserve is

@@ -16,13 +16,15 @@
 -- 2. It calls outbox_end_retirement (see below), so that writers use the new slot if an earlier one was taken out of use.
 --    That call updates outbox_registry, and must come before any change to outbox_marks. A connector also locks
 --    outbox_registry before outbox_marks, so the opposite order could deadlock.
--- 3. It restores the remaining safety copies. The recovery of a lost slot has already restored the committed copies. But a
---    transaction that was open while the slot was missing may have committed more copies since then.
--- 4. If the slot is a replacement for an earlier slot of the same name, it records the LSN at which the new slot begins.
---    When the connector starts, that LSN shows whether the slot has been recreated or advanced in the meantime.
+-- 3. It restores the remaining safety copies, which are copies of events that writers store in case the slot is lost. The
+--    recovery of a lost slot has already restored the committed copies. But a transaction that was open while the slot was
+--    missing may have committed more copies since then.
+-- 4. If the slot is a replacement for one that the connector OutboxCdcSource has read under the same name, the function
+--    records the LSN at which the new slot begins. When the connector starts, that LSN shows whether the slot has been
+--    recreated or advanced in the meantime.
 -- 5. It records the marks of each outbox in the publication. It skips an outbox whose number of shards is being changed.
---    Such an outbox has marks for another number of shards. The slots of the old shards are still being read, so those
---    marks must stay. outbox_change_shards takes them over when it switches the outbox to the new shards.
+--    That outbox already has marks for the old set of shards. The slots of the old set are still being read, so those marks
+--    must stay. outbox_change_shards takes over those marks when it switches the outbox to the new set.
 CREATE FUNCTION outbox_slot_made(slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', only_without_marks boolean DEFAULT false, shards integer DEFAULT 1) RETURNS integer
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,6 @@
--- Stores the period that each outbox's possible gap covers, if the start of that period is known. outbox_record_gap writes
--- the row, the view outbox_status shows the period, and outbox_clear_gap deletes the row.
+-- Stores the period that each outbox's possible gap covers, if the start of that period is known. A possible gap is a
+-- warning that some events may never reach Kafka, for example because the slot was lost. outbox_record_gap writes the row,
+-- the view outbox_status shows the period, and outbox_clear_gap deletes the row.
 --
 -- - "since" is the start of the period. Every event up to that time had been delivered.
 -- - "until" is the end of the period. The gap does not affect later events.

@@ -14,7 +14,8 @@
 -- If the rows cannot be sent through the slot, the outcome depends on the kind of relay in outbox_registry:
 -- - The kind "unknown" means that no relay has registered, or that Debezium's PostgresConnector reads the outbox. The
 --   function then leaves the rows as they are.
--- - With any other kind, the function turns the rows into fallback rows.
+-- - With any other kind, the function turns the rows into fallback rows, which the CDC relay reads from the outbox table
+--   instead of from the slot.
 CREATE FUNCTION outbox_replay_unmarked() RETURNS trigger
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,6 +1,6 @@
--- Stores a batch of spilled changes in outbox_held. A change is an insert or a logical decoding message that "outboxctl
--- spill" has read from the slot. That command calls this function, and must call outbox_cdc_spill_confirm at the end of the
--- same transaction.
+-- Stores a batch of spilled changes in outbox_held. A change is an insert or a logical decoding message. To spill changes
+-- is to move them from a stalled slot into that table, so that PostgreSQL can release their WAL. The command "outboxctl
+-- spill" calls this function, and must call outbox_cdc_spill_confirm at the end of the same transaction.
 --
 -- Each array except "relations" has one element per change:
 -- - "outboxes" holds the OID of the change's table, or 0 if the change belongs to no registered outbox.
@@ -10,7 +10,7 @@
 -- - "relation_numbers" holds an index into "relations", which contains the pgoutput messages that describe the tables.
 --
 -- Each row of outbox_held must belong to an outbox. If a change has 0 in "outboxes", it is therefore stored under one of
--- the slot's outboxes (default_outbox). outbox_cdc_hold does the same for held events.
+-- the slot's outboxes (default_outbox). outbox_cdc_hold does the same when it stores events that the relay cannot send yet.
 --
 -- The changes get consecutive numbers in the column outbox_held.place, which records their order.
 --

@@ -6,7 +6,8 @@
 -- function outbox_baseline returns a position above which the slot has seen every row. An unpublished row at or below that
 -- position counts as missed.
 --
--- Fallback rows and held events do not count, because the relay reads them from tables instead of from the slot.
+-- A row is not counted if it is listed in outbox_fallback, or if its event is stored in outbox_held. The relay reads these
+-- events from tables, so it delivers them without the slot.
 CREATE FUNCTION outbox_missed_rows(outbox regclass)
 RETURNS bigint
 LANGUAGE plpgsql

@@ -1,5 +1,8 @@
--- Returns the oldest of an outbox's events in outbox_held that have the state "of_state", such as "parked" or "spilled". It
--- returns no row if there is no such event. The view outbox_status uses it to report how long events have waited, and why.
+-- Returns the oldest of an outbox's events in outbox_held that have the state "of_state". It returns no row if there is no
+-- such event. The view outbox_status uses the result to report how long events have waited, and why.
+--
+-- outbox_held stores events that still have to be sent to Kafka. For example, an event has the state "parked" if the relay
+-- cannot send it, and "spilled" if "outboxctl spill" has moved it out of a stalled slot.
 CREATE FUNCTION outbox_oldest_held(outbox regclass, of_state text)
 RETURNS TABLE (committed_at timestamptz, event_id uuid, topic text, reason text)
 LANGUAGE sql STABLE

@@ -16,9 +16,9 @@
 --    message would therefore have the same LSN as the message. If the transaction also set a savepoint between the two,
 --    PostgreSQL could decode them in either order. The separating record gives the row a higher LSN than the message. To
 --    write that record, which no slot decodes, the statements call setval on the sequence outbox_separator.
--- 4. They store a safety copy of each event, if copies are needed. Before these statements run, the write function checks
---    the outbox's slots, and stores in a custom PostgreSQL setting whether copies are needed. The variable copy_setting
---    holds the name of that setting.
+-- 4. They store a safety copy of each event, if copies are needed. The event can be restored from that copy if the slot is
+--    lost. Before these statements run, the write function checks the outbox's slots, and stores in a custom PostgreSQL
+--    setting whether copies are needed. The variable copy_setting holds the name of that setting.
 --
 -- Two details make the statements cheaper:
 -- - The row form assigns the result of emitting the message to an unused variable. It avoids PERFORM, which would start the

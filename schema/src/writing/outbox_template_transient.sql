@@ -4,9 +4,9 @@
 --
 -- The statements form one IF with three branches. Each branch inserts the rows and deletes them again:
 --
--- 1. The first branch (with_copies) also stores a safety copy of each event. Before these statements, the write function
---    checks the slots and decides whether copies are needed. It stores that decision in the PostgreSQL setting that
---    copy_setting names, and the branch runs if that setting is true.
+-- 1. The first branch (with_copies) also stores a safety copy of each event, from which the event can be restored if the
+--    slot is lost. Before these statements, the write function checks the slots and decides whether copies are needed. It
+--    stores that decision in the PostgreSQL setting that copy_setting names, and the branch runs if that setting is true.
 -- 2. The second branch runs under SERIALIZABLE, and deletes the rows by ctid. Deleting by ID would take a predicate lock on
 --    a page of the primary key's index, which makes concurrent writers fail with serialization errors.
 -- 3. The third branch runs at the other isolation levels, and deletes the rows by ID. A delete through the index lets
