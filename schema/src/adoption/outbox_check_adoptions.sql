@@ -13,8 +13,8 @@
 -- - unsent: some rows should have been forwarded, but were not.
 --
 -- The result also includes the findings of outbox_adoption_findings, which repeats the checks of outbox_adopt. Findings
--- about the order of rows are left out. The "backlog" consists of the rows that were still unsent when outbox_adopt ran.
--- The order matters only for sending that backlog, and the backlog has already been sent.
+-- about the order of rows are left out. The order matters only for the "backlog", which consists of the rows that were
+-- still unsent when outbox_adopt ran. The backlog has already been sent.
 CREATE FUNCTION outbox_check_adoptions() RETURNS TABLE(source_table regclass, rule text, problem text, hint text)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -3,8 +3,8 @@
 -- before outbox_adopt ran.
 --
 -- 1. The function locks the table, and drops the triggers and functions that outbox_adopt has generated. The application
---    may have renamed the adopted table and given its name to a new table. The triggers are then still on the old table.
---    The function therefore finds the triggers by their trigger function, and not by their table.
+--    may have replaced the adopted table, by renaming it and giving its name to a new table. The triggers are then still on
+--    the replaced table. The function therefore finds the triggers by their trigger function, and not by their table.
 -- 2. It empties the adoption's queue. Until an adoption has finished, its trigger stores new events in
 --    outbox_adoption_queue instead of the outbox. outbox_adoption_hand_back removes the queued events that the previous
 --    relay can still send. The remaining events are written to the outbox.

@@ -1,13 +1,15 @@
 -- Calls outbox_cdc_confirm, which records that the connector is about to confirm an LSN to its slot. This function also
--- stores in outbox_reads how far the connector has read each outbox. If OutboxCdcSource uses probes, it calls this function
--- instead of calling outbox_cdc_confirm directly.
+-- stores in outbox_reads how far the connector has read each outbox.
+--
+-- A probe is a test row with which the connector, OutboxCdcSource, checks that inserts arrive through its slot. If the
+-- connector uses probes, it calls this function instead of calling outbox_cdc_confirm directly.
 --
 -- "outboxes" and "read_lsns" are parallel arrays. They give, for each outbox, the LSN of the newest row or probe that has
 -- arrived through the slot.
 --
 -- The function can also clear outbox_reads.lost_lsn. When the connector reports that a probe has not arrived through the
--- slot, that column is set to the current end of the WAL. While the column is set, writers store fallback rows. This
--- function clears it in two cases:
+-- slot, that column is set to the current end of the WAL. While the column is set, writers leave their events in the outbox
+-- table as fallback rows. This function clears the column in two cases:
 -- - A row or probe from that LSN or later has arrived, which shows that the slot delivers the outbox's rows again.
 -- - lost_lsn lies beyond the end of the WAL, so it must come from another server or timeline.
 CREATE FUNCTION outbox_cdc_confirm_reads(slot text, lsn pg_lsn, outboxes oid[], read_lsns pg_lsn[]) RETURNS void

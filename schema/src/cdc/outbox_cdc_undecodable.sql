@@ -1,6 +1,6 @@
 -- Records that PostgreSQL has failed to decode a slot from its current position, confirmed_flush_lsn. OutboxCdcSource calls
 -- it after such a failure. While the slot stays at that position, outbox_slot_check reports slot_undecodable, and writers
--- store fallback rows.
+-- leave their events in the outbox table as fallback rows.
 CREATE FUNCTION outbox_cdc_undecodable(slot text) RETURNS void
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

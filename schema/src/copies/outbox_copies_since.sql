@@ -1,5 +1,6 @@
--- Returns the time at which the event of an outbox's oldest safety copy was written, or NULL if the outbox has no copies.
--- outboxctl status shows this time.
+-- Returns the time at which the event of an outbox's oldest safety copy was written, or NULL if the outbox has no copies. A
+-- safety copy is a row of outbox_copies from which an event can be restored if the slot is lost. outboxctl status shows the
+-- returned time.
 --
 -- Deleted copies leave entries in the index until a vacuum removes them, and a search from the start of the index would
 -- have to read all those entries. The search therefore starts at the LSN up to which outbox_cdc_settle_copies has deleted

@@ -1,8 +1,9 @@
--- Removes the safety copies of a slot that OutboxCdcSource will not read any more. outbox_set_relay calls it when another
--- kind of relay takes over, and outbox_forget_slots calls it when the slot is dropped on purpose.
+-- Removes the safety copies of a slot that OutboxCdcSource will not read any more. A safety copy is a row of outbox_copies
+-- from which an event can be restored if the slot is lost. outbox_set_relay calls this function when another kind of relay
+-- takes over, and outbox_forget_slots calls it when the slot is dropped on purpose.
 --
 -- 1. Some copies may belong to lost events, which the slot can no longer deliver and is not known to have delivered. The
---    function turns those copies into fallback rows, so that the events are still published.
+--    function restores those events to the outbox table as fallback rows, so that the events are still published.
 -- 2. It deletes the remaining copies.
 -- 3. It deletes the slot's row in outbox_copying. Without that row, writers store no further copies for the slot.
 CREATE FUNCTION outbox_end_copying(slot text) RETURNS void

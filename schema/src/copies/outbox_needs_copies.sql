@@ -1,6 +1,6 @@
--- Returns whether writers have to store safety copies, because the relay of one of the given slots is behind. The write
--- functions call it with the slots of all shards of their outbox. "copy_after" is how far behind the relay may be before
--- copying starts, or NULL for the default.
+-- Returns whether writers have to store safety copies, because the relay of one of the given slots is behind. A safety copy
+-- lets an event be restored if the slot is lost. The write functions call this function with the slots of all shards of
+-- their outbox. "copy_after" is how far behind the relay may be before copying starts, or NULL for the default.
 --
 -- The table outbox_copying has a row for each slot. With each heartbeat, our connector OutboxCdcSource records in that row
 -- the time up to which Kafka has acknowledged every record. outbox_is_copying_due tests whether that time is too old. If it

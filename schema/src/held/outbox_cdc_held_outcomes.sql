@@ -1,5 +1,9 @@
--- Records what happened when the CDC relay tried to send events from outbox_held. The four arrays have one element for each
--- event. An event is identified by its place, which is its sequence number in outbox_held. The outcome is one of these:
+-- Records what happened when the CDC relay tried to send events from outbox_held. That table has the events that the relay
+-- could not send when they arrived. An event in it is "parked" if the event itself cannot be sent, for example because it
+-- is too large.
+--
+-- The four arrays have one element for each event. An event is identified by its place, which is its sequence number in
+-- outbox_held. The outcome is one of these:
 --
 -- - 'delivered': Kafka has acknowledged the event. The function deletes the event from outbox_held. If the event also has a
 --   retained row in the outbox table, the function marks that row as published.

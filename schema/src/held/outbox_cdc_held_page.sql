@@ -1,12 +1,14 @@
--- Returns the next page of a slot's events in outbox_held, so that the CDC relay can send them. The column "place" is an
--- event's sequence number. The page begins with the first event whose place is greater than the argument "after". is_last
--- is true for the slot's last event.
+-- Returns the next page of a slot's events in outbox_held, so that the CDC relay can send them. That table has the events
+-- that the relay could not send when they arrived.
+--
+-- The column "place" is an event's sequence number. The page begins with the first event whose place is greater than the
+-- argument "after". is_last is true for the slot's last event.
 --
 -- The "content" of an event is its outbox row, which is returned in the arrays column_names, column_types and column_texts.
 -- The page has at most max_rows events, and ends earlier once the returned content has reached max_bytes.
 --
 -- The three arrays are NULL for an event that the relay must not send yet. There are two such cases:
--- - The event is parked.
+-- - The event is parked, which means that an attempt to send it has failed, for example because it is too large.
 -- - outbox_held still has an event of the same aggregate whose place lies before this page. That earlier event must be sent
 --   first.
 --

@@ -1,6 +1,8 @@
--- Returns one parked event with its content, so that the CDC relay can retry the event automatically. at_place is the
--- event's value in the column outbox_held.place, which is a sequence number. The result is empty if the event is not
--- parked, or if an earlier event of its aggregate is still in outbox_held.
+-- Returns one parked event with its content, so that the CDC relay can retry the event automatically. A parked event is one
+-- that the relay has failed to send, and keeps in outbox_held.
+--
+-- at_place is the event's value in the column outbox_held.place, which is a sequence number. The result is empty if the
+-- event is not parked, or if an earlier event of its aggregate is still in outbox_held.
 --
 -- The result has the same columns as the result of outbox_cdc_held_page. The relay cannot use that function for the retry,
 -- because outbox_cdc_held_page omits the content of parked events.

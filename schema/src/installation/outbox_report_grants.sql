@@ -4,12 +4,12 @@
 --
 -- The function also repairs or rejects what an outdated admin/1_roles.sql has done. An "installation" is a schema in which
 -- the outbox migrations ran. It belongs either to the shared role outbox_owner, or to a role of its own, such as
--- outbox_owner_shop. An outdated script gives all functions to the shared role, but only the tables that existed in the
--- script's release.
+-- outbox_owner_shop. An outdated script gives all functions to the shared role. However, it knows only the tables that
+-- existed in its own release, so newer tables keep their previous owner.
 --
 -- The function takes these steps:
 --
--- 1. It calls outbox_align_owners, which gives the remaining tables to the owner of the functions. This step is skipped if
+-- 1. It calls outbox_align_owners, which gives those newer tables to the owner of the functions. This step is skipped if
 --    the transaction has written nothing. The caller then cannot have changed an owner, and only wants the warnings.
 -- 2. It raises an error if an outdated script has tried to give the shared role an installation that has its own role. In
 --    that case, outbox_align_owners has returned the installation's own role, which is kept in the variable "displaced".

@@ -1,10 +1,11 @@
 -- Changes the owner of the named objects to the role that owns the table "outbox", and revokes the privileges of PUBLIC on
--- those objects. The migrations up to V23 call this function for their new objects, and later migrations use privileges.sql
--- instead. outbox_adopt also calls it for the trigger functions that outbox_adopt generates.
+-- those objects. It skips a routine that the current user does not own. The migrations up to V23 call this function for
+-- their new objects, and later migrations use privileges.sql instead. outbox_adopt also calls it for the trigger functions
+-- that outbox_adopt generates.
 --
--- The function finds the objects by name alone, so it could also change a user's object that has one of the names. New code
--- must therefore call it only for the generated trigger functions. Their names are random, so no user's object has the same
--- name.
+-- The function looks the objects up by name, without checking their signatures or columns, so it could also change a user's
+-- object that has one of the names. New code must therefore call it only for the generated trigger functions. Their names
+-- are random, so no user's object has the same name.
 --
 -- The function also adds the names to the list of installed objects. That list is kept in the body of the function
 -- outbox_object_names, so adding names means replacing outbox_object_names. The list is not kept in a table, because it has

@@ -3,9 +3,9 @@
 -- outbox tables. The function takes these steps:
 --
 -- 1. It fails if the slot needs a repair before it can be read, for example because it is invalidated or undecodable.
--- 2. It records a possible gap if events may already have been lost. That is the case if the slot is missing, or if the
---    slot was recreated or advanced past WAL that the connector had not read. The gap must be recorded at this point,
---    because retiring the slot removes the evidence of such a loss.
+-- 2. It records a possible gap, which is a warning in outbox_status that events may have been lost. It does so if the slot
+--    is missing, or if the slot was recreated or advanced past WAL that the connector had not read. The gap must be
+--    recorded at this point, because retiring the slot removes the evidence of such a loss.
 -- 3. It sets outbox_registry.retired_after for each outbox of the slot. The value is the last "position" that the outbox's
 --    sequence has assigned, so it marks where the retirement began.
 -- 4. It regenerates the write functions of those outboxes. While retired_after is set, the write functions leave every

@@ -14,9 +14,11 @@
 --    that tells the operator to create a slot. That hint would be misleading, because a polling relay does not read a slot.
 -- 3. It deletes the outbox's entry in outbox_marks if a row above the baseline may not have reached the slot after all (see
 --    outbox_discard_stale_marks).
--- 4. It calls outbox_resend_rows, which sends the rows.
+-- 4. It calls outbox_resend_rows, which sends the rows. If keep_rows is true, it first calls outbox_require_sequence_ahead,
+--    so that the next batch does not send the same rows again.
 -- 5. After the last batch, it calls outbox_prune_flags, if the caller may execute that function. outbox_prune_flags deletes
---    the obsolete entries of outbox_fallback, the table that lists the fallback rows.
+--    the obsolete entries of outbox_fallback, the table that lists the fallback rows. A fallback row is an event that was
+--    left in the outbox table because the slot could not deliver it.
 CREATE FUNCTION outbox_resend(
   keep_rows boolean, batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox',
   slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL) RETURNS integer
@@ -114,8 +116,8 @@ COMMENT ON FUNCTION outbox_require_sequence_ahead(regclass) IS 'Private: part of
 --    outbox_marks. The lock also blocks outbox_mark_published, the housekeeping function that marks delivered rows as
 --    published.
 -- 2. It deletes and reinserts the rows in one statement. A row must be deleted before it is reinserted, or its ID would be
---    in the table twice. The INSERT reads the deleted rows from the CTE "kept". Its ORDER BY makes it read all of them
---    before it inserts the first one, so the DELETE has finished by then.
+--    in the table twice. The INSERT reads the deleted rows from the CTE "kept". The INSERT sorts these rows, and the sort
+--    reads all of them before the first one is inserted. The DELETE has therefore finished by then.
 -- 3. If keep_rows is false, it deletes the reinserted rows at once. In this case, step 2 has inserted the rows with
 --    published_at already set, as outbox_write does for a TRANSIENT event.
 -- 4. It checks the slot a second time, because resending large rows takes a while, and the slot may have been lost in the

@@ -116,12 +116,12 @@ COMMENT ON FUNCTION outbox_check_names(text, text, text, integer) IS 'Private: p
 -- Creates an empty copy of the table "original", and returns the copy. outbox_create calls it, and passes the table
 -- "outbox" that the migrations have created.
 --
--- If a table with the requested name exists, the function returns that table instead. The existing table can be an outbox
--- of this installation, perhaps partitioned or with further columns, or it can be somebody's unrelated table. The function
--- therefore first checks that the existing table meets these conditions:
+-- If a table with the requested name exists, the function returns that table instead. The existing table can be one of our
+-- outboxes, perhaps partitioned or with more columns, or it can be somebody's unrelated table. The function therefore first
+-- checks that the existing table meets these conditions:
 --
--- 1. Its owner is the current user or the owner of the original table. The write functions run with the privileges of the
---    table's owner, so only these two roles are trusted. The function's body calls such a role "one of us".
+-- 1. Its owner is "one of us", which means the current user or the owner of the original table. The write functions run
+--    with the privileges of the table's owner, so only these two roles are trusted.
 -- 2. It has the first nine columns of the original table, which are the standard columns of an outbox. Any further columns
 --    of the original table were added by a service for its own use, so the existing table does not need them.
 -- 3. It has those CHECK constraints of the original table whose names begin with "outbox_".
