@@ -1,6 +1,8 @@
--- Deletes the obsolete flags of an outbox. A flag is a row of outbox_fallback that marks an outbox row as a fallback row.
--- It is obsolete when that outbox row has been deleted or marked as published. outbox_resend calls this function after it
--- has sent the unpublished rows again.
+-- Deletes the obsolete rows of outbox_fallback that belong to an outbox. Each row of that table is called a "flag", and
+-- points to a fallback row. A fallback row is an event that stays in the outbox table because the slot cannot deliver it.
+--
+-- A flag is obsolete when its fallback row has been resent, marked as published or deleted. outbox_resend calls this
+-- function after it has resent the unpublished rows through the slot.
 CREATE FUNCTION outbox_prune_flags(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -2,7 +2,8 @@
 -- keep the CDC relay from delivering a new event, or NULL if there is none. Operators, outboxctl and the functions for
 -- housekeeping and recovery call it.
 --
--- outbox_write tests the same conditions to decide whether it may delete its row, or must keep it as a fallback row. For
+-- The write function outbox_write tests the same conditions. If there is no problem, outbox_write deletes the row that it
+-- has just inserted, because the relay will read the insert from the WAL. Otherwise the row has to stay in the table. For
 -- speed, outbox_write does not call this function, which builds a message. The test RelayObstacleIT checks that the two
 -- functions agree.
 CREATE FUNCTION outbox_relay_obstacle(

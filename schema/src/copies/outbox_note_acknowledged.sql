@@ -1,23 +1,27 @@
 -- Stores a slot's "acknowledged time" in outbox_copying.acknowledged_at. That is the time up to which Kafka has
--- acknowledged every record. The connector reports it with its heartbeats. outbox_beat calls this function for each
--- heartbeat, provided that the connector is one that deletes the safety copies of delivered events.
+-- acknowledged every record. The connector reports it with its heartbeats.
 --
--- Writers store safety copies when the acknowledged time is older than a certain delay. An operator can set that delay with
+-- The acknowledged time decides when writers store safety copies. A safety copy is a row of outbox_copies, from which an
+-- event can be restored if the slot is lost. outbox_beat calls this function for each heartbeat, provided that the
+-- connector is one that deletes the copies of delivered events.
+--
+-- Writers store copies when the acknowledged time is older than a certain delay. An operator can set that delay with
 -- outbox_set_copy_after. The default delay is derived from the argument declared_age. That argument comes from the
 -- connector, and is the greatest age that the acknowledged time can reach while the connector is healthy. The operator's
--- setting and declared_age together are the "rule for copying".
+-- setting and declared_age together are the "rule for copying". The column enabled_at records when writers began to follow
+-- the current rule.
 --
 -- If the slot is lost, outbox_record_gap needs the time from which every event has a copy. It calculates that time as the
--- acknowledged time plus the delay. The result is wrong if writers began to follow the current rule only later. The column
--- enabled_at therefore records when they began to follow it, and no event before enabled_at is assumed to have a copy.
+-- acknowledged time plus the delay. If enabled_at is later, it uses enabled_at instead, because an event that was written
+-- under an earlier rule may have no copy.
 --
 -- The function takes these steps:
 -- 1. It corrects enabled_at when the connector reports its first acknowledged time. Until that first acknowledgment,
 --    writers count the delay from enabled_at. Suppose that enabled_at is 12:00:00 and the delay is 30 seconds, so writers
 --    would begin to copy at 12:00:30. At 12:00:10, the connector reports its first acknowledged time, 11:55:00. That time
---    is older than the delay, so writers begin to copy at once. But outbox_record_gap would calculate that they began at
---    11:55:30. So if the first acknowledged time is older than enabled_at, the function sets enabled_at to the current
---    time, here 12:00:10.
+--    is older than the delay, so writers begin to copy at once. But outbox_record_gap would assume that they began at
+--    12:00:00, which is the later of 11:55:30 and enabled_at. So if the first acknowledged time is older than enabled_at,
+--    the function sets enabled_at to the current time, here 12:00:10.
 -- 2. It stores the acknowledged time, but never moves acknowledged_at back. The connector can report an older time after
 --    its task has restarted, because the slot then sends old heartbeats again, and the task first reports the times of
 --    those heartbeats.

@@ -1,5 +1,6 @@
--- Returns the text of the INSERT statement with which a write function stores safety copies. outbox_regenerate uses it when
--- it generates the write functions of an outbox. "events" is the text of a FROM item with the columns id, aggregate_id and
+-- Returns the text of the INSERT statement with which a write function stores safety copies. A safety copy is a row of
+-- outbox_copies, from which an event can be restored if the slot is lost. outbox_regenerate uses the statement when it
+-- generates the write functions of an outbox. "events" is the text of a FROM item with the columns id, aggregate_id and
 -- event.
 --
 -- The statement reads the WAL insert position for each copy, and stores it as the copy's LSN. Inserting a copy itself

@@ -8,17 +8,17 @@
 --
 -- The function works in four steps:
 --
--- 1. It corrects the events that are stored in outbox_held. The relay groups those events by the column aggregate_hash, and
---    sends each group in the order of the column "place". The UPDATE changes neither column. An event therefore stays in
---    order with the events of its original aggregate, even if its aggregate type or ID is corrected.
+-- 1. It corrects the events in outbox_held, the table in which the CDC relay stores the events that it cannot send yet. It
+--    releases them by changing their state to 'queued'. The relay groups the events of that table by the column
+--    aggregate_hash, and sends each group in the order of the column "place". The UPDATE changes neither column. An event
+--    therefore stays in order with the events of its original aggregate, even if its aggregate type or ID is corrected. The
+--    UPDATE wraps all its conditions in IS TRUE, except the one on event_id. The planner cannot use an index for a wrapped
+--    condition, so it can choose only the index on event_id, whatever the statistics say.
 -- 2. It adds an entry to outbox_held_discards for each event from step 1. The slot can deliver ("repeat") the original,
 --    uncorrected event again, for example after a restart of the relay. The entry makes the relay skip the original, so
 --    that the corrected event replaces it.
 -- 3. It corrects the events that are unpublished rows of the outbox table.
 -- 4. It calls outbox_resume_repaired. After the last batch, that function makes the relays pick up the corrected events.
---
--- The UPDATE of step 1 wraps all its conditions in IS TRUE, except the one on event_id. The planner cannot use an index for
--- a wrapped condition, so it can choose only the index on event_id, whatever the statistics say.
 CREATE FUNCTION outbox_correct_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean,
   new_types text[], new_ids text[], new_event_types text[], new_payloads jsonb[], new_headers jsonb[]) RETURNS void
 LANGUAGE plpgsql VOLATILE

@@ -1,21 +1,27 @@
 -- Discards events in outbox_held, or releases them for a retry, and returns their IDs. outbox_discard and outbox_release
--- call it. It applies to parked events, and to events that wait because their topic does not exist or Kafka denies access
--- to that topic. An operator may have corrected an event with outbox_correct before releasing it. The relay must then send
--- only the corrected version, and never the original.
+-- call it. outbox_held is the table in which the CDC relay stores ("holds") the events that it cannot send yet. The
+-- function applies to two kinds of held event:
+--
+-- - Parked events. The relay has given up on sending them, and leaves the decision to an operator.
+-- - Events that wait because their topic does not exist, or because Kafka denies access to that topic.
+--
+-- An operator may have corrected an event with outbox_correct before releasing it. The relay must then send only the
+-- corrected version, and never the original.
 --
 -- The function takes these steps:
 --
 -- 1. It increments the counter outbox_held_slots.operator_changes. When the CDC relay sees the new number, it reads all its
 --    held events again. This update comes first so that the tables are locked in the same order as in outbox_cdc_hold, the
 --    function with which the relay stores events.
--- 2. If "discard" is true, it deletes the events. It records them in outbox_held_discards, so that the relay omits them if
---    the slot redelivers them.
--- 3. If "discard" is false, it releases the events by changing their state to 'queued'. If event_ids is NULL, it releases
---    all parked events. An event that waits for its topic is released only if event_ids names it.
--- 4. It calls outbox_delete_repeats. The relay may have read a discarded or corrected event from a fallback row, and that
---    row could still be waiting to be sent. outbox_delete_repeats keeps the relay from sending the row.
--- 5. It deletes the events' safety copies. Recovery after the loss of the slot would otherwise restore a discarded event,
---    or the original of a corrected event, from its copy.
+-- 2. It discards or releases ("resolves") the events. An event that waits for its topic is resolved only if event_ids
+--    contains its ID. If "discard" is true, the function deletes the events. It records them in outbox_held_discards, so
+--    that the relay omits them if the slot redelivers them. If "discard" is false, the function changes the events' state
+--    to 'queued'. In that case, event_ids can be NULL to release all parked events.
+-- 3. It calls outbox_delete_repeats. The relay may have read a discarded or corrected event from a row of the outbox table
+--    instead of from the slot. That row could still be waiting to be sent, and outbox_delete_repeats keeps the relay from
+--    sending it.
+-- 4. It deletes the events' copies from outbox_copies. Recovery restores events from those copies after the loss of the
+--    slot. It would otherwise bring back a discarded event, or the original of a corrected event.
 CREATE FUNCTION outbox_resolve_held(outbox regclass, event_ids uuid[], discard boolean) RETURNS uuid[]
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

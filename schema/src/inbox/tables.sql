@@ -1,7 +1,7 @@
 -- Drops the functions inbox_installed_version and inbox_installed_objects if an earlier installation has left them behind.
 -- The uninstall script of release 0.6.0 and earlier does not know these functions, so it does not remove them. The block
--- drops the functions only if the body of inbox_installed_version contains the text "SELECT 8 -- of Outbox Connect". The
--- migration V8 put that text there, so the text identifies the function as ours.
+-- drops the functions only if the body of inbox_installed_version contains the text "SELECT 8 -- of Outbox Connect". That
+-- text shows that an inbox migration created the function, so a user's function of the same name is never dropped.
 DO $block$
 BEGIN
   IF EXISTS (
@@ -43,7 +43,7 @@ COMMENT ON COLUMN inbox.received_at IS
 -- finished_to when it finishes the batch. After a crash, the records between finished_to and started_to are therefore those
 -- that were in flight.
 --
--- Each start of a consumer begins a new "run". The column "run" holds the ID of the run that last wrote the row.
+-- Each start of a consumer begins a new "run". The column "run" identifies the run that started the batch.
 CREATE TABLE inbox_progress (
   consumer    text        NOT NULL,
   topic       text        NOT NULL,
@@ -67,9 +67,9 @@ COMMENT ON COLUMN inbox_progress.started_to IS 'The first offset that was not st
 COMMENT ON COLUMN inbox_progress.run IS 'The consumer run that last wrote the row. No other run may finish the batch.';
 
 -- Counts the attempts to apply a Kafka record. When a batch fails, InboxConsumer retries its records one at a time, and
--- keeps a row here for each record that it is retrying. An attempt is counted when it starts, so the count includes an
--- attempt that crashes the process. The column error is NULL while the last attempt is running, and stays NULL after such a
--- crash.
+-- keeps a row here for each record that it is retrying. A record's first attempt may be counted only after it has failed.
+-- Every further attempt is counted when it starts, so the count includes an attempt that crashes the process. The column
+-- error is NULL while the last attempt is running, and stays NULL after such a crash.
 CREATE TABLE inbox_attempt (
   consumer      text        NOT NULL,
   topic         text        NOT NULL,

@@ -1,5 +1,6 @@
--- Creates an outbox that is partitioned by day, and returns its table. An administrator calls it for an outbox of RETAINED
--- events, whose old rows can then be removed by dropping whole partitions.
+-- Creates an outbox that is partitioned by day, and returns its table. An administrator calls it for an outbox whose rows
+-- stay in the table after they are published (the write mode RETAINED). Old rows can then be removed by dropping whole
+-- partitions.
 --
 -- The function creates the table unless it exists, and the partitions from today (UTC) to days_ahead days later. It then
 -- calls outbox_create, which registers the outbox with slot_name, publication_name and the number of shards, and generates

@@ -3,8 +3,11 @@
 -- calls this function.
 --
 -- Notifications have two costs. They slow concurrent writers, because PostgreSQL commits notifying transactions one at a
--- time. And a notifying transaction cannot run PREPARE TRANSACTION. The trigger fires for every insert, including that of a
--- transient event, but the CDC relay needs no notifications. The trigger should therefore exist only on a polled outbox.
+-- time. And a notifying transaction cannot run PREPARE TRANSACTION.
+--
+-- The trigger should therefore exist only on an outbox that the polling relay reads. The CDC relay needs no notifications,
+-- but the trigger would still fire for every insert. That includes the insert of a transient event, whose row is deleted
+-- again at once.
 --
 -- The function waits at most 2 seconds for its lock on the outbox, because writers queue behind a lock request. Two seconds
 -- are long enough for PostgreSQL to cancel an autovacuum that blocks the lock, which it does after deadlock_timeout (1

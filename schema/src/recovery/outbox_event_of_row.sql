@@ -1,10 +1,10 @@
--- Converts an insert that was decoded from a slot into the format of a safety copy in outbox_copies, which is a JSON object
--- with one member per outbox column. "column_texts" maps each column's name to its value as text. outbox_restore_events and
--- outbox_cdc_copy call this function.
+-- Converts an insert that was decoded from a slot into the format in which outbox_copies stores an event. That format is a
+-- JSON object with one member per outbox column. "column_texts" maps each column's name to its value as text.
+-- outbox_restore_events and outbox_cdc_copy call this function.
 --
 -- It returns NULL if the insert lacks one of the six columns of an event, which happens if the publication's column list
 -- omits that column. Such an event is not lost. While the publication lacks an event column, writers keep their rows in the
--- outbox as fallback rows.
+-- outbox table, and the relay later publishes the events from there.
 CREATE FUNCTION outbox_event_of_row(outbox regclass, column_texts jsonb) RETURNS json
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,15 +1,16 @@
 -- Records that slots are retired. To retire a slot is to drop it on purpose, so that the outbox's events are kept in the
 -- outbox table instead. The script recovery/retire_slot.sql first makes the writers leave new events in the outbox tables.
--- It then copies the slots' undelivered events into those tables, as fallback rows. Finally, it calls this function in the
--- transaction that drops the slots.
+-- It then copies the slots' undelivered events into those tables as "fallback rows", which a relay later publishes from the
+-- table. Finally, it calls this function in the transaction that drops the slots.
 --
 -- The function takes these steps:
 --
 -- 1. It fails if another session has cancelled the retirement in the meantime. After a cancellation, writers rely on one of
 --    the slots again to deliver their events.
--- 2. It sets published_at on the RETAINED rows that the slots have delivered, as explained below.
--- 3. It turns the safety copies of lost events into fallback rows, and deletes the other copies. An event is lost if the
---    slots can no longer deliver it, and are not known to have delivered it.
+-- 2. It sets published_at on the retained rows that the slots have delivered, as explained below. A retained row is one
+--    that stays in the outbox table after its delivery.
+-- 3. It turns the copies of lost events in outbox_copies into fallback rows, and deletes the other copies. An event is lost
+--    if the slots can no longer deliver it, and are not known to have delivered it.
 -- 4. It deletes the stored state of the slots.
 -- 5. It records the LSN and the time of the retirement in outbox_retirements.
 --
@@ -20,9 +21,12 @@
 --   after the slots were created.
 -- - The position must be at most outbox_registry.retired_after, which is the last position before the retirement began.
 --
--- Some rows in that range have not been delivered. Their events are either in outbox_held, or were still waiting in a slot,
--- in which case the script has listed them in outbox_fallback. Step 2 therefore skips the rows that are listed in either
--- table. All other rows in the range have been delivered.
+-- Step 2 skips two kinds of row in that range, because they have not been delivered:
+--
+-- - Rows whose events a slot still holds. The script has listed these rows in outbox_fallback.
+-- - Rows whose events were read from a slot, but still wait in the table outbox_held.
+--
+-- All other rows in the range have been delivered.
 CREATE FUNCTION outbox_forget_slots(slots text[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,6 +1,6 @@
--- Records a possible gap for a slot that contains undecodable changes. Up to PostgreSQL 17, decoding fails at a change that
--- was written while the slot's publication did not exist. The script recovery/repair_slot.sql calls this function, and then
--- skips such changes.
+-- Records a "possible gap" for a slot that contains undecodable changes. A possible gap is a warning to the operator that
+-- some events may never reach Kafka. Up to PostgreSQL 17, decoding fails at a change that was written while the slot's
+-- publication did not exist. The script recovery/repair_slot.sql calls this function, and then skips such changes.
 --
 -- The function also discards two pieces of stored state, which would be wrong once the script has advanced the slot:
 -- - It clears outbox_slots.relay_lsn, the highest LSN that the relay has confirmed to the slot. The script advances the

@@ -1,5 +1,6 @@
 -- Returns whether a relation is an outbox that rows can be written to. It must be a table with the nine standard columns of
--- an outbox, and must not be a view or a partition. The function does not check whether the table is registered.
+-- an outbox, and must not be a view or a partition. Its column "position" must be an identity column. The function does not
+-- check whether the table is registered.
 --
 -- The housekeeping functions use it to check their arguments. Queries of outbox_registry use it to skip the rows of tables
 -- that have been dropped.

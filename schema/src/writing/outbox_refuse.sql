@@ -2,7 +2,7 @@
 -- content. The write function <table>_emit writes a logical decoding message, which PostgreSQL does not check against the
 -- table's constraints. <table>_emit therefore checks the event itself, and uses this function to raise the error.
 --
--- <table>_emit checks and writes an event in one expression of this form:
+-- The overload of <table>_emit that takes arrays checks and writes each event in one expression of this form:
 --   coalesce(outbox_refuse_null(...), outbox_refuse(...), <write the message>)
 --
 -- If a required column is NULL, <table>_emit passes that column's name as null_column, and this function raises the error.

@@ -11,25 +11,28 @@
 -- - __connect.outbox.payload marks a binary payload or a tombstone. An event with an envelope is always marked as binary,
 --   even if its actual payload is JSON.
 --
+-- The function first prepares three fragments of the body:
+--
+-- - has_escape is a condition that finds a Unicode escape in the text of the headers. Searching that text is cheaper than
+--   parsing it as JSON. So the body first searches the text for the name of a reserved header, and parses the JSON if it
+--   finds the name. However, JSON can spell any character of a name as an escape, and the search would miss such a name.
+--   The body therefore also parses the headers if has_escape is true.
+-- - check_size checks the size of an envelope that contains a JSON payload. The table's default constraint on the size is
+--   not enough for such a row. The row is marked as binary, so the constraint would apply the higher limit that is meant
+--   for binary payloads in Base64. The fragment is empty if the table does not have the default constraint.
+-- - refuse_binary refuses each event that has the header __connect.outbox.payload. The fragment is empty if the outbox
+--   accepts binary payloads and tombstones.
+--
 -- The generated body takes these steps:
 --
 -- 1. It refuses a read-only transaction, which includes every transaction on a standby. The check is needed because
 --    PostgreSQL itself would allow a logical decoding message (a WAL message) in a read-only transaction.
 -- 2. It checks that its six array arguments have the same length, and replaces each NULL among the IDs with a new ID.
--- 3. It refuses an explicit topic that the relay does not list. It removes the header __connect.outbox.topic, so that the
---    header is not stored.
--- 4. If an envelope contains a JSON payload, the body checks the payload's size (check_size). The table's default
---    constraint on the size is not enough here. The event is marked as binary, so the constraint would apply the higher
---    limit that is meant for binary payloads in Base64.
--- 5. If the outbox does not accept binary payloads and tombstones, the body refuses each event that has the header
---    __connect.outbox.payload (refuse_binary).
--- 6. It runs the code in "statements". That code can rely on six arrays of the same length, no NULL among the IDs, and no
+-- 3. For each event with an explicit topic, it checks that the relay lists the topic, and runs check_size. It then removes
+--    the header __connect.outbox.topic, so that the header is not stored.
+-- 4. It runs refuse_binary.
+-- 5. It runs the code in "statements". That code can rely on six arrays of the same length, no NULL among the IDs, and no
 --    header that names a topic.
---
--- Parsing the JSON of the headers costs more than searching their text. So steps 3 and 5 first search the text for the name
--- of the header that they need, and parse the JSON if they find that name. However, JSON can spell any character of a name
--- as a Unicode escape, and the search would miss such a name. The body therefore also parses the headers if they contain
--- such an escape (has_escape).
 --
 -- The tools of earlier releases find an outbox by searching the source of its write functions for the following text, so
 -- the generated body must keep it: "coalesce(given.id, SCHEMA.outbox_uuidv7()".

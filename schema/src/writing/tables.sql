@@ -5,8 +5,9 @@
 -- row is inserted with published_at already set. In a row that stays, published_at is NULL until the event is known to be
 -- published.
 --
--- At the end of an installation, outbox_merge_constraints replaces the CHECK constraints below with one constraint that
--- calls outbox_check_event, which tests the same rules faster.
+-- At the end of an installation, outbox_merge_constraints merges the CHECK constraints below into one constraint that calls
+-- outbox_check_event, which tests the same rules faster. The original constraints keep their names, but become CHECK
+-- (true).
 CREATE TABLE outbox (
   id             uuid        NOT NULL,
   aggregate_type text        NOT NULL,
