@@ -1,10 +1,13 @@
 -- Guesses which columns of an application's table may decide whether a row is "waiting", which means that the row still has
 -- to be sent. If there are such columns, outbox_adopt asks the operator for the condition that selects the waiting rows.
+-- outbox_adopt sets up an "adoption", in which a trigger forwards the table's rows to an outbox.
 --
 -- The "marker" is the column that is set when a row has been published. A row is "marked" if that column is set, and
 -- "unmarked" if it is not.
 --
--- The function considers only the columns that do not supply a field of the event. It returns such a column in these cases:
+-- The function considers only the columns that do not supply a field of the event. Among those, it skips the columns that
+-- are filled from a sequence or with a transaction ID, and the timestamps whose name suggests a due time. It returns a
+-- remaining column in these cases:
 -- 1. The column's name suggests a state, as "status" or "cancelled" does.
 -- 2. The table's definition suggests a state. Either a check constraint mentions both the column and the marker, or a check
 --    constraint lists the column's allowed values, or the WHERE clause of a partial index mentions the column.
@@ -13,10 +16,10 @@
 --    all marked rows have the same short value in the column, and no unmarked row has that value.
 -- 4. The column is a boolean or an enum, and is not sent as a header.
 --
--- Before the adoption, the application's previous relay has published the table's rows. That relay may keep track of its
--- attempts in further columns, such as the last error or a lock. The function ignores those columns, because they do not
--- say whether a row is waiting. A column that counts the attempts is an exception, because the previous relay may give up
--- on a row after some number of attempts. The function returns that column if an unmarked row in the sample has three or
+-- Before the adoption, another program, the "previous relay", has published the table's rows. That relay may keep track of
+-- its attempts in further columns, such as the last error or a lock. The function ignores those columns, because they do
+-- not say whether a row is waiting. A column that counts the attempts is an exception, because the previous relay may give
+-- up on a row after some number of attempts. The function returns that column if an unmarked row in the sample has three or
 -- more attempts.
 --
 -- The result has a row for each column found:

@@ -31,7 +31,8 @@
 --    listed. An update that moves a row to another partition fires the trigger twice, first for DELETE and then for INSERT.
 --    The first call passes the array to the second in a transaction-local setting, so that the second call can treat the
 --    insert as an update.
--- 6. It decides whether to send the row, by the rules below.
+-- 6. It decides whether to send the row, by the rules below. If send_updates is NULL, an update that changes the row's
+--    event but is not sent can be stored in outbox_adoption_held.
 -- 7. It writes the event to the outbox. While the adoption is unfinished, it writes the event to outbox_adoption_queue
 --    instead, and neither marks nor lists the row. outbox_adopt marks or lists the row later, when it moves the event from
 --    the queue to the outbox.

@@ -1,10 +1,11 @@
 -- Returns the tables of a publication that look like the outbox of another relay, such as Debezium, and that outbox_adopt
--- has not adopted. Our connector would skip the events of such a table, so outbox_takeover_problem and
--- outbox_report_adoption report it.
+-- has not adopted. To adopt a table is to make a trigger forward its inserts to an outbox of Outbox Connect. The connector
+-- OutboxCdcSource would skip the events of a table that is not adopted, so outbox_takeover_problem and
+-- outbox_report_adoption report these tables.
 --
 -- A table looks like an outbox if it has the columns aggregateid and payload, ignoring case and underscores. The function
--- leaves out our own outboxes, which it recognizes by their identity column "position", and our table
--- outbox_adoption_queue.
+-- leaves out the outboxes of Outbox Connect, which it recognizes by their identity column "position". It also leaves out
+-- the table outbox_adoption_queue.
 CREATE FUNCTION outbox_unadopted_tables(publication text) RETURNS SETOF regclass
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -6,7 +6,8 @@
 -- that the search starts at the beginning:
 -- - The outbox is not polled.
 -- - The owner of this function does not have the privileges of the outbox's owner.
--- - outbox_bookmark returns no bookmark, for example because the bookmark has expired or its basis (see below) has changed.
+-- - outbox_bookmark returns no bookmark, for example because the bookmark has expired, or because unpublished rows may have
+--   appeared before it (see outbox_waiting_basis below).
 -- - The bookmark is higher than the position that the next row will get. Someone has then set the sequence for "position"
 --   back, so new rows would appear before the bookmark.
 CREATE FUNCTION outbox_first_waiting(outbox regclass) RETURNS bigint
@@ -36,8 +37,9 @@ COMMENT ON FUNCTION outbox_first_waiting(regclass) IS
 -- bookmark is ignored if the current basis differs from the stored one. The basis has three parts:
 -- - The file node of the outbox, which changes when the table is truncated or rewritten.
 -- - The file node of the sequence for "position", which changes when the sequence is restarted.
--- - The result of outbox_flag_basis, which changes when events are restored from safety copies. That matters because
---   restored events get low positions. The two arguments -1 make outbox_flag_basis cover all shards.
+-- - The result of outbox_flag_basis, which changes when recovery restores undelivered events to the outbox table, for
+--   example after the loss of a slot. That matters because restored events get low positions. The two arguments -1 make
+--   outbox_flag_basis cover all shards.
 CREATE FUNCTION outbox_waiting_basis(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

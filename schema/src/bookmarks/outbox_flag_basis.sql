@@ -1,14 +1,16 @@
--- Returns a shard's "basis", which is a value that changes whenever the shard may have received an old fallback row.
--- outbox_first_flag, outbox_advance_flag_bookmark and outbox_waiting_basis call this function. It returns NULL on a
--- standby, which cannot read the unlogged table outbox_bookmarks.
+-- Returns a value that shows whether the stored starting point of a shard's search for fallback rows is still valid. This
+-- value is called the "basis". outbox_first_flag, outbox_advance_flag_bookmark and outbox_waiting_basis call this function.
+-- It returns NULL on a standby, which cannot read the unlogged table outbox_bookmarks.
 --
--- Each fallback row is marked by a "flag", which is a row of outbox_fallback that holds an LSN. The search for a shard's
--- flags starts at a stored LSN, the shard's "bookmark". The search would miss a flag that is later added below the
--- bookmark. The bookmark is therefore stored together with the basis, and is ignored once the basis has changed.
+-- A fallback row is an event that stays in the outbox table because the slot cannot deliver it. Each fallback row is marked
+-- by a "flag", which is a row of outbox_fallback that holds an LSN. The search for a shard's flags starts at a stored LSN,
+-- the shard's "bookmark". The search would miss a flag that is later added below the bookmark. The bookmark is therefore
+-- stored together with the basis, and is ignored once the basis has changed.
 --
 -- The basis changes as follows:
--- 1. A transaction writes a flag with an old LSN. That happens only when an event is restored from a safety copy, or when
---    outbox_cdc_register renumbers the flags that come from another server.
+-- 1. A transaction writes a flag with an old LSN. That happens when recovery restores an undelivered event to the outbox
+--    table, either from a slot or from the event's copy in outbox_copies. It also happens when outbox_cdc_register
+--    renumbers the flags that come from another server.
 -- 2. The same transaction calls outbox_void_flag_bookmarks, which stores a new random value for the affected shard.
 -- 3. This function concatenates the random values of the outbox's shards, so its result changes.
 --

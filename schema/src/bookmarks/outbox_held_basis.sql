@@ -2,6 +2,9 @@
 -- "basis". The functions that read or move the table's bookmarks call this function, to find out whether a bookmark is out
 -- of date.
 --
+-- outbox_held stores two kinds of event. A "held" event is one that the CDC relay cannot send yet. A "spilled" event is one
+-- that outboxctl spill has moved out of a stalled slot, to release WAL.
+--
 -- Some queries repeatedly scan an index of outbox_held for the first held or spilled event, for example in the order of
 -- commit time. Delivered events leave dead entries at the start of the index. A "bookmark" stores a point after those dead
 -- entries, at which the next scan can start. However, the scan would then miss an event that is later added before that
@@ -15,9 +18,9 @@
 -- - The sum of last_place over all slots. The column outbox_held.place numbers a slot's events in order, and last_place is
 --   the last number that the slot has used. Each added event takes a new number, and so changes the sum.
 --
--- The basis does not change when a stored event gets another state, for example when a parked event is queued for a retry.
--- Such a change cannot put the event before a bookmark, because the event keeps its commit time, and never changes from
--- held to spilled or back.
+-- The basis does not change when a stored event gets another state, for example when an event that has failed is queued for
+-- a retry. Such a change cannot put the event before a bookmark, because the event keeps its commit time, and never changes
+-- from held to spilled or back.
 CREATE FUNCTION outbox_held_basis(is_spilled boolean) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,9 +1,10 @@
 -- Makes the next search for a shard's fallback rows start at the beginning. If the argument "shards" is 0, the call applies
 -- to all shards of the outbox.
 --
--- Each fallback row is marked by a "flag", which is a row of outbox_fallback that holds an LSN. The search for flags
--- normally starts at a stored LSN, the shard's "bookmark", and would miss a flag with a lower LSN. outbox_restore_shard and
--- outbox_cdc_register can write flags below the bookmark, so they call this function afterwards.
+-- A fallback row is an event that stays in the outbox table because the slot cannot deliver it. Each fallback row is marked
+-- by a "flag", which is a row of outbox_fallback that holds an LSN. The search for flags normally starts at a stored LSN,
+-- the shard's "bookmark", and would miss a flag with a lower LSN. outbox_restore_shard and outbox_cdc_register can write
+-- flags below the bookmark, so they call this function afterwards.
 --
 -- The function does not change the bookmark itself. It only stores a new random value for the shard, from which
 -- outbox_flag_basis derives a string, the "basis". Each bookmark is saved together with the basis of that time. The next

@@ -4,7 +4,7 @@
 -- - heartbeat: the name of the table outbox_heartbeat, if that table is in the publication.
 -- - outbox: the name of an outbox that is in the publication.
 -- - warning: a message for the connector's log about a problem of an outbox.
--- - gap: a message for the connector's log about a possible gap.
+-- - gap: a message for the connector's log about a possible gap, which means that some events may never reach Kafka.
 CREATE FUNCTION outbox_cdc_check(slot text, publication text, OUT kind text, OUT detail text) RETURNS SETOF record
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,6 @@
--- Marks outbox rows as fallback rows, by inserting a "flag" for each of them. A flag is a row of the table outbox_fallback.
+-- Marks outbox rows as fallback rows, by inserting a "flag" for each of them. A fallback row is an event that the connector
+-- reads from the outbox table instead of the slot. A flag is a row of the table outbox_fallback.
+--
 -- The write functions call this function when the slot cannot deliver their events, and outbox_replay_unmarked calls it for
 -- rows that are to be published again. Each of the three arrays has one element for each outbox row. If "is_retained" is
 -- true, the connector marks the outbox rows as published after their delivery instead of deleting them.

@@ -1,7 +1,8 @@
 -- Returns a message if a slot has skipped WAL, and NULL if it has not. The column outbox_slots.relay_lsn holds the highest
 -- LSN that the relay has confirmed. A slot has skipped WAL if its confirmed_flush_lsn is ahead of relay_lsn. That happens
 -- when the slot is recreated, or advanced by another program. This function changes nothing. The view outbox_status shows
--- the message, and outbox_note_slot_skip records the consequences of the skip, such as a possible gap.
+-- the message, and outbox_note_slot_skip records the consequences of the skip, such as a warning that events may be
+-- missing.
 --
 -- The relay may confirm an LSN while this function runs. The relay updates relay_lsn first, and then confirms the LSN to
 -- the slot. This function reads in the opposite order: the slot first, and relay_lsn second. If it sees the slot's new

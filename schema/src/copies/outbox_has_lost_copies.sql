@@ -1,5 +1,6 @@
--- Returns whether a slot has lost events that have safety copies. An event is lost if the slot can no longer deliver it.
--- admin/3_slot.sql calls this function to find out whether copies have to be restored.
+-- Returns whether a slot has lost events that have safety copies. An event is lost if the slot can no longer deliver it. A
+-- safety copy is a copy of an event in the table outbox_copies, from which a lost event can be restored. admin/3_slot.sql
+-- calls this function to find out whether copies have to be restored.
 --
 -- Each copy has an LSN that shows where its event lies in the WAL. The state of the slot determines which events are lost:
 --

@@ -1,9 +1,12 @@
 -- Returns the first max_rows safety copies of one shard whose LSN is at least "start" and below "before", in the order of
--- their LSNs. "of_shards" is the outbox's number of shards, and "of_shard" selects one of them. In the result, row_id is
--- the copy's ctid, and "bytes" is the stored size of its event.
+-- their LSNs. A safety copy is a copy of an event in the table outbox_copies, from which the event can be restored if the
+-- slot is lost.
 --
--- The functions that restore, delete and report copies call it. Its SET clauses make the planner read the primary key's
--- index in order, even if the table's statistics are outdated.
+-- "of_shards" is the outbox's number of shards, and "of_shard" selects one of them. In the result, row_id is the copy's
+-- ctid, and "bytes" is the stored size of its event.
+--
+-- The functions that restore, delete and report copies call this function. Its SET clauses make the planner read the
+-- primary key's index in order, even if the table's statistics are outdated.
 CREATE FUNCTION outbox_next_copies(outbox regclass, of_shards integer, of_shard integer, start pg_lsn, before pg_lsn, max_rows integer)
 RETURNS TABLE (row_id tid, lsn pg_lsn, written_at timestamptz, bytes integer)
 LANGUAGE sql STABLE

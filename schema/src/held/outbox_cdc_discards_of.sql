@@ -5,9 +5,9 @@
 -- The result columns tell the relay which of the changes that the slot delivers an entry applies to:
 -- - Normally, lsn is the event's LSN as a number, and fallback_of is NULL. The entry applies only to the change with that
 --   event ID and that LSN.
--- - If the event was a fallback row, the relay read it from the outbox table, and does not know the LSN of its insert. lsn
---   is then only an upper bound, and fallback_of names the event's outbox as schema.table. The entry applies to every
---   change of that outbox that has the event's ID and an LSN below the bound.
+-- - The event may have been a "fallback row", which the relay reads from the outbox table instead of the slot. The relay
+--   does not know the LSN of such a row's insert. lsn is then only an upper bound, and fallback_of names the event's outbox
+--   as schema.table. The entry applies to every change of that outbox that has the event's ID and an LSN below the bound.
 CREATE FUNCTION outbox_cdc_discards_of(slot text, event_ids uuid[]) RETURNS TABLE (lsn bigint, event_id uuid, fallback_of text)
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -2,18 +2,21 @@
 -- to outbox_correct_pending or outbox_discard_pending, and both call this function at the end of each batch. is_last is
 -- true for the last batch.
 --
--- For every batch, the function deletes the safety copies of the events in event_ids. Recovery after the loss of the slot
--- would otherwise restore a discarded event, or the original of a corrected event, from its copy.
+-- For every batch, the function deletes the copies that the table outbox_copies has of the events in event_ids. Recovery
+-- after the loss of the slot would otherwise restore a discarded event, or the original of a corrected event, from its
+-- copy.
 --
 -- Two more steps take locks that block the relays, so they run only after the last batch:
 --
 -- 1. For the CDC relay, the function increments the counter outbox_held_slots.operator_changes. When the relay sees the new
---    number, it reads its held events again. The function also calls outbox_delete_repeats. If a corrected or discarded
---    event was a fallback row, that call keeps the relay from sending the original version of the event.
--- 2. The polling relay lists its parked events in the table <outbox>_parked. The function deletes the entries of the
---    corrected and discarded events, so that those events are not parked any more. This cannot be done batch by batch.
---    Until this transaction commits, the relay sees the events unchanged, so it may park an event whose batch has already
---    run. The function therefore locks <outbox>_parked, and then deletes the entries for all batches.
+--    number, it rereads outbox_held, the table of the events that it could not send yet. The function also calls
+--    outbox_delete_repeats. That call concerns the corrected or discarded events that the relay had read from the outbox
+--    table instead of the slot. It keeps the relay from sending their original versions.
+-- 2. The polling relay "parks" an event that it cannot send, by listing the event in the table <outbox>_parked. The
+--    function deletes the entries of the corrected and discarded events, so that those events are not parked any more. This
+--    cannot be done batch by batch. Until this transaction commits, the relay sees the events unchanged, so it may park an
+--    event whose batch has already run. The function therefore locks <outbox>_parked, and then deletes the entries for all
+--    batches.
 --
 -- Step 2 has to find the changed rows of all batches. It recognizes them by their xmin, which equals the ID of the current
 -- transaction. All batches must therefore share one transaction. They must not use savepoints either, because a row that is

@@ -1,12 +1,17 @@
 -- Holds events that Kafka has not acknowledged yet. Because the events are stored here, the slot may advance past them. The
--- CDC relay (OutboxCdcSource) stores parked and held events in this table, and outboxctl spill stores spilled events.
+-- table has three kinds of event:
+-- - A "parked" event is one that the CDC relay (OutboxCdcSource) cannot send, for example because it is too large.
+-- - A "held" event waits behind a parked event, or waits for its topic to become available.
+-- - A "spilled" event is one that outboxctl spill has moved out of a stalled slot, to release WAL.
+--
+-- These columns need an explanation:
 --
 -- - place is the event's sequence number, which rises in the order in which the slot delivers events. Spilled events are
 --   numbered separately, with negative numbers.
 -- - event_id is the event's ID. A malformed logical decoding message contains no event, so it gets a generated substitute
 --   ID.
 -- - lsn lets the relay recognize the event if the slot sends ("repeats") it again, for example after a restart. It is NULL
---   for a fallback row, because the relay reads such a row from the outbox table and not from the slot.
+--   for a "fallback row", which is an event that the relay reads from the outbox table and not from the slot.
 -- - stored_lsn is set only for a fallback row. It is the end of the WAL at the time when the relay stored the event here.
 --   The insert of the fallback row into the outbox table is in the WAL too, so the slot may deliver the same event a second
 --   time. This duplicate, "the slot's copy", can be recognized because its LSN is before stored_lsn.
@@ -93,8 +98,8 @@ COMMENT ON COLUMN outbox_held.change IS
 --   in outbox_held. The current connector is the one that wrote the latest heartbeat.
 -- - last_place is the last sequence number that was assigned for outbox_held.place. session_place is the value that
 --   last_place had when the current session began.
--- - operator_changes is incremented when an operator retries or discards events. The relay then reads its held events
---   again.
+-- - operator_changes is incremented when an operator retries, corrects or discards events. The relay then reads its held
+--   events again.
 CREATE TABLE outbox_held_slots (
   slot_name text PRIMARY KEY,
   relay_session uuid NOT NULL,

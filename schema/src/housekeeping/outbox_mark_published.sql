@@ -1,5 +1,6 @@
--- Sets published_at of the retained rows that the CDC relay has published, and returns their number. This is called
--- marking. Housekeeping jobs call this function regularly, because outbox_cleanup deletes only marked rows.
+-- Sets published_at of the retained rows that the CDC relay has published, and returns their number. Setting this column is
+-- called marking. A retained row is an event that stays in the outbox table after it has been published. Housekeeping jobs
+-- call this function regularly, because outbox_cleanup deletes only marked rows.
 --
 -- Marking a row takes two calls. Each call records up to "batch" unmarked rows in the table outbox_marks. A later call
 -- marks those rows once the slot shows that they have been published. outbox_mark_rows, below, does that work.
@@ -36,7 +37,8 @@ COMMENT ON FUNCTION outbox_mark_published(integer, regclass, name, name, integer
 
 -- Returns whether outbox_mark_published has to wait before it marks the rows that its previous call recorded. Marking has
 -- to wait until the CDC relay has read a row or probe of this outbox that is newer than the recorded rows. Such a read
--- shows that the outbox's inserts still arrive through the slot.
+-- shows that the outbox's inserts still arrive through the slot. A probe is a test row that the relay inserts for this
+-- purpose, and never publishes.
 --
 -- On a standby, this function returns false, so that outbox_mark_published goes on to its first write. That write fails
 -- with the error for a read-only transaction. The failure is intended, because job schedulers recognize a standby by that

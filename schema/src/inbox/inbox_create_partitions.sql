@@ -10,6 +10,10 @@
 --
 -- Roles that can read the inbox also get SELECT on the partition, because pg_dump reads each partition directly. This grant
 -- is omitted if the inbox has row-level security, because a direct read of the partition would bypass the inbox's policies.
+--
+-- Attaching a partition locks and scans the default partition, inbox_default. If that lock is not granted within 100 ms,
+-- the function logs a warning and leaves the day to a later call. If inbox_default already holds messages of the day, the
+-- function logs a notice and creates no partition for that day.
 CREATE FUNCTION inbox_create_partitions(
   days_ahead integer DEFAULT 7, first_day date DEFAULT (now() AT TIME ZONE 'UTC')::date
 ) RETURNS integer

@@ -3,7 +3,8 @@
 -- events.
 --
 -- ALTER DEFAULT PRIVILEGES for the installation's owner would not achieve this. A role's default privileges apply only to
--- the tables that this role creates. But an administrator creates our tables, and only then transfers them to their owner.
+-- the tables that this role creates. But the tables of Outbox Connect are created by an administrator, and only then
+-- transferred to their owner.
 CREATE FUNCTION outbox_allow_dump(new_table regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -32,8 +33,8 @@ COMMENT ON FUNCTION outbox_allow_dump(regclass) IS
 -- There are two reasons why these grants are a sufficient test:
 --
 -- - The value of outbox_separator has no meaning, so only a dump has a reason to read that sequence.
--- - The safety copies in outbox_copies contain the payloads of every outbox. So if a role may read outbox_copies,
---   outbox_allow_dump can safely let that role read a new outbox too.
+-- - outbox_copies holds copies of events for recovery, and so contains the payloads of every outbox. So if a role may read
+--   outbox_copies, outbox_allow_dump can safely let that role read a new outbox too.
 CREATE FUNCTION outbox_dump_roles() RETURNS SETOF regrole
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -3,8 +3,8 @@
 -- that literal.
 --
 -- To identify the objects of Outbox Connect, use outbox_installed_objects instead. A name alone is not enough, because a
--- user's object can have the same name as one of ours. outbox_installed_objects therefore also compares argument types and
--- columns.
+-- user's object can have the same name as an object of Outbox Connect. outbox_installed_objects therefore also compares
+-- argument types and columns.
 --
 -- Do not add the names of new objects to this file. They are added when a migration runs: the script privileges.sql and the
 -- function outbox_secure_objects replace the installed function with a version that has a longer list.

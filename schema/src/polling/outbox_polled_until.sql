@@ -1,6 +1,7 @@
 -- Shows how far the polling relay has got in an outbox, for the view outbox_status. "oldest" is the creation time of the
 -- first unpublished row, in the order of the column "position". "oldest_sendable" is the creation time of the first
--- unpublished row that is not parked. Each result is infinity if there is no such row.
+-- unpublished row that is not parked. Each result is infinity if there is no such row. A row is parked if the relay has
+-- failed to send it and has stopped retrying.
 CREATE FUNCTION outbox_polled_until(outbox regclass, OUT oldest timestamptz, OUT oldest_sendable timestamptz)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

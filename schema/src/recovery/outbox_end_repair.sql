@@ -2,8 +2,9 @@
 -- then, the slot either can be decoded or is gone. outbox_begin_retirement, which prepares a slot for being dropped on
 -- purpose, also calls this function if it finds that the slot is already gone.
 --
--- - If the slot is gone, the function records a possible gap. It does not restore the slot's safety copies, because
---   admin/3_slot.sql does that later, in batches.
+-- - If the slot is gone, the function records a "possible gap", which is a warning that some events may never reach Kafka.
+--   It does not restore the slot's undelivered events from their copies in outbox_copies, because admin/3_slot.sql does
+--   that later, in batches.
 -- - If the slot exists, the function records that the slot can be decoded with "publication", and that its repair has
 --   ended. The function also records a possible gap if the slot has moved past WAL that the connector had not read.
 --

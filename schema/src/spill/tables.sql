@@ -1,6 +1,7 @@
--- Holds the state of spilling for each slot whose connector can send spilled events. The connector OutboxCdcSource creates
--- the row through outbox_cdc_spill_reader, and "outboxctl spill" updates it. The spilled changes themselves are in
--- outbox_held. Each has a negative sequence number there, in the column "place".
+-- Holds the state of spilling for each slot whose connector can send spilled events. To "spill" is to move changes out of a
+-- stalled slot into a table, so that the slot can release WAL. The connector OutboxCdcSource creates a slot's row through
+-- outbox_cdc_spill_reader, and "outboxctl spill" updates it. The spilled changes themselves are in outbox_held. Each has a
+-- negative sequence number there, in the column "place".
 --
 -- A "session" is one connection of the connector to the slot. The columns are:
 --
@@ -23,8 +24,8 @@
 -- - system_identifier identifies the PostgreSQL cluster on which the latest session began.
 -- - inherited_place is the place of the last change that was spilled before the database moved to another cluster. It
 --   matters only after such a move. The connector normally compares LSNs to decide whether a change comes before or after a
---   fallback row. That comparison does not work for the changes up to this place, because their LSNs belong to the old
---   cluster's WAL.
+--   fallback row, which is an event that it reads from the outbox table instead of the slot. The comparison does not work
+--   for the changes up to this place, because their LSNs belong to the old cluster's WAL.
 CREATE TABLE outbox_spills (
   slot_name text PRIMARY KEY,
   relay_session uuid,

@@ -82,7 +82,8 @@ COMMENT ON FUNCTION outbox_generate_functions(outbox_registry) IS 'Private: part
 -- Changes an outbox's constraints on the headers and the payload's size, so that they allow binary payloads and tombstones.
 -- outbox_generate_functions calls this function. The function edits the existing conditions, so a size limit that the user
 -- has changed is kept. Every existing row meets the relaxed conditions. The new constraints are therefore added as NOT
--- VALID, which avoids a needless scan of the table.
+-- VALID, which avoids a needless scan of the table. The exception is an empty table that is not partitioned, which gets
+-- valid constraints.
 --
 -- ALTER TABLE needs an exclusive lock, and writers queue behind a request for that lock. To keep their wait short, the
 -- function takes two locks, one after the other:
