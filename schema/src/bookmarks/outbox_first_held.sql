@@ -1,8 +1,7 @@
--- Returns the commit time at which a search of the table outbox_held can start. That table stores "held" events, which have
--- been read from a slot but have not been delivered yet. The search is for the events that belong to the given outbox and
--- have the given state. None of those events was committed before the returned time. By starting at that time, the search
--- skips the dead index entries of delivered events. outbox_count_held, outbox_oldest_held and outbox_held_problem call this
--- function.
+-- Returns the commit time at which a search of the table outbox_held can start. That table stores ("holds") the events that
+-- the CDC relay cannot send yet. The search is for the events that belong to the given outbox and have the given state.
+-- None of those events was committed before the returned time. By starting at that time, the search skips the dead index
+-- entries of delivered events. outbox_count_held, outbox_oldest_held and outbox_held_problem call this function.
 --
 -- The time comes from a "bookmark", which is a starting point that outbox_advance_held_bookmark has stored. Each outbox has
 -- one bookmark for the state "spilled", and one for all other states. An event is spilled if it was moved into the table so

@@ -24,7 +24,7 @@
 -- Step 2 skips two kinds of row in that range, because they have not been delivered:
 --
 -- - Rows whose events a slot still holds. The script has listed these rows in outbox_fallback.
--- - Rows whose events were read from a slot, but still wait in the table outbox_held.
+-- - Rows whose events wait in outbox_held, the table of the events that the CDC relay could not send yet.
 --
 -- All other rows in the range have been delivered.
 CREATE FUNCTION outbox_forget_slots(slots text[]) RETURNS void
