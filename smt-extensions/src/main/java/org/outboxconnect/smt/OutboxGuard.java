@@ -191,8 +191,9 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   /**
    * Returns the given record if nothing is wrong with it. If the event is invalid and {@code
    * on.violation} is {@code quarantine}, returns a record for the quarantine topic instead. Returns
-   * null, which drops the record, for a probe, for an update, delete or truncate of an outbox
-   * table, and for a heartbeat whose offset would skip events.
+   * null, which drops the record, in three cases: for an update, delete or truncate of an outbox
+   * table; for a heartbeat whose offset would skip events; and for a <i>probe</i>, which is a test
+   * row that the CDC relay inserts to check its slot.
    *
    * @throws DataException if the event is invalid and {@code on.violation} is {@code fail}, if the
    *     table lacks a column, or if the record is a change of a table that is not an outbox. The

@@ -27,10 +27,7 @@ public final class ConfigException extends RuntimeException {
         .collect(Collectors.joining("", "The configuration has " + count + ":", ""));
   }
 
-  /**
-   * All problems, in the order in which docs/reference/replication-slot-monitor.md lists the
-   * settings.
-   */
+  /** All problems, in the order in which they were found. */
   public List<ConfigProblem> problems() {
     return problems;
   }

@@ -9,8 +9,9 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.postgresql.internal.replication.Standbys;
 
 /**
- * Waits until the standbys have received what a spill has committed. The wait has a deadline, and
- * no lock is held during it.
+ * Waits until the standbys have received what a spill has committed. A <i>spill</i> copies the
+ * events of a stalled slot into a table, and then advances the slot past them. The wait has a
+ * deadline, and no lock is held during it.
  */
 final class Replication {
 

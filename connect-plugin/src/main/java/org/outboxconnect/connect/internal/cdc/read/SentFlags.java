@@ -9,9 +9,12 @@ import org.outboxconnect.connect.internal.delivery.Receipt;
 
 /**
  * Remembers which fallback rows a task has processed, until those rows and their flags can be
- * deleted. A <i>flag</i> is the entry in the table {@code outbox_fallback} that marks an outbox row
- * as a fallback row. To process a row, the task either sends the row's event to Kafka, or stores
- * the event in {@code outbox_held} as a held event, to be sent later.
+ * deleted. A <i>fallback row</i> is an event that stays in the outbox table because the slot cannot
+ * deliver it. A <i>flag</i> is the entry in the table {@code outbox_fallback} that marks an outbox
+ * row as a fallback row.
+ *
+ * <p>To process a row, the task either sends the row's event to Kafka, or stores the event in the
+ * table {@code outbox_held}, to be sent later. An event in that table is a <i>held event</i>.
  *
  * <p>A {@code Session} is one connection to the slot. Kafka's acknowledgment of an event can arrive
  * after the session has failed, so this object is kept from one session to the next.

@@ -26,7 +26,7 @@ public record Verdict(Action action, @Nullable Restart restart, String explanati
      * if it has no attempt left.
      */
     RETRY_AND_COUNT,
-    /** The task holds all events of this event's topic, including this event. */
+    /** The event and all other events of its topic wait until the topic accepts records again. */
     HOLD_TOPIC,
     PARK
   }

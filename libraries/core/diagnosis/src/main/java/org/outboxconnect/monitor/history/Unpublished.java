@@ -16,6 +16,9 @@ import org.outboxconnect.monitor.sample.WaitingRows;
  * Computes how long the events of an outbox have waited for their relay. The time comes from the
  * view {@code outbox_status}. If the schema or the connector is too old to report progress there,
  * the time is estimated.
+ *
+ * <p>Events can also wait as <i>fallback rows</i>, which stay in the outbox table because the slot
+ * cannot deliver them.
  */
 public final class Unpublished {
 
@@ -41,11 +44,10 @@ public final class Unpublished {
       case RETAINED ->
           behind.map(age -> kept.filter(other -> other.compareTo(age) > 0).orElse(age));
       case TRANSIENT -> Stream.concat(kept.stream(), behind.stream()).max(naturalOrder());
-      // In the mode WAL_MESSAGE, events are logical decoding messages. In the mode CDC, they can be
-      // such messages too, because that mode stands for any write mode. The age of a message is
-      // unknown, and only the age of fallback rows is
-      // known. If there are no fallback rows, the result is unknown rather than zero, because a
-      // message may still be waiting.
+      // In the mode WAL_MESSAGE, events are logical decoding messages. The mode CDC stands for any
+      // write mode, so its events can be such messages too. The age of a message is unknown, and
+      // only the age of fallback rows is known. If there are no fallback rows, the result is
+      // unknown rather than zero, because a message may still be waiting.
       case WAL_MESSAGE, CDC -> kept.filter(age -> !age.isZero());
     };
   }
@@ -73,10 +75,9 @@ public final class Unpublished {
     if (outbox.progress().isPresent()) {
       // The view reports one delay for the whole outbox. In two cases, the given slot may not be
       // the cause of that delay. First, a sharded outbox has several slots, and its delay is that
-      // of the slowest
-      // shard. Second, the delay includes held events, which do not wait for the slot. In both
-      // cases, cap the delay at the time since the relay last confirmed a new position to this
-      // slot.
+      // of the slowest shard. Second, the delay includes held events, which wait for a parked event
+      // or an unavailable topic rather than for the slot. In both cases, cap the delay at the time
+      // since the relay last confirmed a new position to this slot.
       boolean isOfSlot = outbox.slots().size() == 1 && !outbox.progress().get().holdsEvents();
       return outbox
           .progress()

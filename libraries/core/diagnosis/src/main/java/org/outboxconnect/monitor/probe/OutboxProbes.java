@@ -19,7 +19,8 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
  * Samples the outboxes that the monitor's configuration lists, and those that were discovered in
- * the database's registry.
+ * the database's <i>registry</i>. The registry is the table {@code outbox_registry}, which lists
+ * each outbox with its slot and its kind of relay.
  *
  * @param session the database connection that runs the queries
  * @param lag returns, for a slot's name, the age of the WAL that the slot has not confirmed

@@ -78,8 +78,9 @@ record Situation(
 
   /**
    * Whether the slot is supposed to exist. That is the case if the monitor's configuration names
-   * the slot. It is also the case if the slot is used by an outbox in the registry, or by a
-   * one-table setup.
+   * the slot. It is also the case if the slot is used by an outbox that is listed in {@code
+   * outbox_registry}, or by a <i>one-table setup</i>. Such a setup has only a plain outbox table,
+   * which Debezium's own connector reads.
    */
   boolean isExpected() {
     return expectations.slots().contains(slot.name())
@@ -149,8 +150,8 @@ record Situation(
 
   /**
    * Returns the status of an outbox that OutboxCdcSource relays through this slot; empty if there
-   * is none. A spill is possible only for such an outbox, because no other connector sends spilled
-   * events.
+   * is none. Only such an outbox allows a <i>spill</i>, in which {@code outboxctl spill} moves the
+   * slot's events into a table. No other connector sends the events from that table.
    */
   Optional<RelayStatus> cdcOutbox() {
     return outboxes().stream()

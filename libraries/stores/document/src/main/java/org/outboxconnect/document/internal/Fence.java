@@ -8,8 +8,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Keeps relays that run an earlier release of Outbox Connect away from buckets that have held
- * events.
+ * Prevents relays of an earlier release of Outbox Connect from taking over a bucket that contains
+ * held events. A <i>bucket</i> is one of the groups into which an outbox's aggregates are divided.
  *
  * <p>A <i>held</i> event has to wait, for example behind a parked event, and has therefore been
  * moved out of the range that normal polls read. In some stores, a relay of an earlier release

@@ -69,8 +69,9 @@ public final class HeaderSet {
   /**
    * Builds the headers for a row's record.
    *
-   * @throws InvalidHeadersException if the column {@code headers} is not JSON, or if a header has a
-   *     reserved name
+   * @throws InvalidHeadersException if the column {@code headers} is not JSON, or if a selected
+   *     header's name is reserved or has an unpaired surrogate. Also thrown if the header {@code
+   *     createdAt} is selected and the column {@code created_at} holds no valid time
    */
   public static HeaderSet of(OutboxRow row, HeaderSelection selection) {
     HeaderSet headers = new HeaderSet(selection, row);
