@@ -6,7 +6,10 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The parked events of one outbox, which wait until an operator retries or discards them. */
+/**
+ * The parked events of one outbox. The relay <i>parks</i> an event that it cannot send, for example
+ * because the event is too large. An operator can then retry or discard the event.
+ */
 public interface ParkedEvents {
 
   /** The columns of an event that an operator can change with {@link #correct}. */

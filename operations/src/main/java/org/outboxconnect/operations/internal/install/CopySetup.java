@@ -13,7 +13,11 @@ import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Sql;
 
-/** Plans the step of {@code install} that sets when an outbox's writers store safety copies. */
+/**
+ * Plans the step of {@code install} that sets when an outbox's writers store safety copies. A
+ * <i>safety copy</i> is a copy of an event in a table, from which the event can be restored if the
+ * replication slot is lost.
+ */
 final class CopySetup {
 
   private static final int COPIES_VERSION = 21;

@@ -18,8 +18,9 @@ import org.outboxconnect.contract.internal.postgresql.OutboxChanges;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
- * Selects the pgoutput messages that a spill has to store because they may be events. It applies
- * the same rules as the connector, which are in {@link OutboxChanges}.
+ * Selects the pgoutput messages that a spill has to store because they may be events. A
+ * <i>spill</i> moves a stalled slot's events into a table, so that PostgreSQL can release the WAL.
+ * This class applies the same rules as the connector, which are in {@link OutboxChanges}.
  *
  * <p>If it is unclear whether a message is an event, the message is stored. The connector makes the
  * decision later, when it reads the spilled message. For example, suppose that someone copies an
@@ -176,8 +177,9 @@ final class Changes {
   }
 
   /**
-   * Extracts the event ID from a logical decoding message. The recovery of a lost slot uses the ID
-   * to see that the event has been spilled, so that its safety copy need not be restored.
+   * Extracts the event ID from a logical decoding message. If the slot is lost later, the recovery
+   * restores events from their safety copies, which the writers have stored in a table. The ID
+   * tells the recovery that this event has been spilled, and need not be restored.
    */
   private static String idOf(PgOutput.Emitted emitted) {
     ByteBuffer content = emitted.content();

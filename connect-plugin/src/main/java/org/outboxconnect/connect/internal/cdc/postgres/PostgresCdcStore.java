@@ -31,8 +31,10 @@ public final class PostgresCdcStore implements CdcStore {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresCdcStore.class);
 
   /**
-   * The maximum number of safety copies that one call restores or deletes. The number is limited
-   * because a call has to end within the connection's timeout, also with large payloads.
+   * The maximum number of safety copies that one call restores or deletes. A <i>safety copy</i> is
+   * a copy of an event in a table, from which the event can be restored if the slot is lost. The
+   * number is limited because a call has to end within the connection's timeout, even with large
+   * payloads.
    */
   private static final int COPIES_PER_CALL = 2_000;
 

@@ -23,10 +23,11 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
  * from the producer only by restarting.
  *
  * <p>The task that replaces a restarted task is called its <i>successor</i>. A task restarts only
- * if its successor can do better. The successor can hold the events of an unavailable partition,
- * create the topic again, choose a partition that exists, or send smaller batches. If a restart
- * would not help, the record waits in the producer, while the events of the other partitions are
- * still delivered.
+ * if its successor can do better. The successor can create the topic again, choose a partition that
+ * exists, or send smaller batches. It can also <i>hold</i> the events of an unavailable partition
+ * or topic, which means that they wait in the database until they can be sent. If a restart would
+ * not help, the record waits in the producer, while the events of the other partitions are still
+ * delivered.
  *
  * <p>A task that restarts passes a {@code History} to its successor. The history has a note about
  * the latest fault of each topic, from which the successor learns what to do differently.

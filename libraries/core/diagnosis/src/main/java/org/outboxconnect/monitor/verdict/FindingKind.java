@@ -94,9 +94,9 @@ public enum FindingKind {
   }
 
   /**
-   * Returns the default kind of finding for a verdict, which is the first kind declared with that
-   * verdict. {@code UNKNOWN} gives {@code STATUS_UNKNOWN}, and the verdicts of a healthy slot give
-   * null.
+   * Returns the default kind of finding for a verdict. A <i>verdict</i> is the monitor's diagnosis
+   * of a slot. The default is the first kind that is declared with the given verdict. {@code
+   * UNKNOWN} gives {@code STATUS_UNKNOWN}, and the verdicts of a healthy slot give null.
    */
   static @Nullable FindingKind of(Verdict verdict) {
     return verdict == Verdict.UNKNOWN

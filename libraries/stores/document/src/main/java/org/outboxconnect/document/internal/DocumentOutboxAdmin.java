@@ -127,9 +127,12 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
   }
 
   /**
-   * Returns the relays that hold buckets and have recently renewed their {@link Lease}, which is
-   * their claim to those buckets. A relay that has died stays listed in the {@link SharedState}
-   * until another relay removes it, so being listed does not prove that a relay is running.
+   * Returns the relays that own buckets and have recently renewed their {@link Lease}. A
+   * <i>bucket</i> is a group of aggregates, and the lease is a relay's time-limited claim to its
+   * buckets.
+   *
+   * <p>A relay that has died stays listed in the {@link SharedState} until another relay removes
+   * it, so being listed does not prove that a relay is running.
    */
   static List<SharedState.Member> running(SharedState state) {
     return state.members.values().stream()
@@ -144,10 +147,10 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
   }
 
   /**
-   * The age of the oldest waiting event that matches {@code counts}. This method normally finds
-   * that event in the list {@code waiting}. But the list is ordered by sequence number and not by
-   * age, so it may lack the oldest event if it was cut off at {@link #MAX_COUNTED}. In that case,
-   * this method queries the store instead.
+   * The age of the oldest waiting event that matches the predicate {@code counts}. This method
+   * normally finds that event in the list {@code waiting}. But the list is ordered by sequence
+   * number and not by age, so it may lack the oldest event if it was cut off at {@link
+   * #MAX_COUNTED}. In that case, this method queries the store instead.
    */
   private Duration oldestAge(List<Item> waiting, Predicate<Item> counts) {
     Stream<Item> candidates =

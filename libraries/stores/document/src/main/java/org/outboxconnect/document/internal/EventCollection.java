@@ -18,6 +18,8 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
  * <ul>
  *   <li>An <i>item</i> is an event as the store holds it; see {@link Item}.
  *   <li>A <i>pending</i> event is an unpublished event.
+ *   <li>A <i>bucket</i> is a group of aggregates. The relays divide the buckets among themselves.
+ *   <li>A <i>parked</i> event is one that the relay has set aside because it cannot send the event.
  *   <li>An event is <i>durable</i> once the store has saved it safely. In MongoDB, for example, the
  *       write must have reached a majority of the replica set.
  *   <li>A <i>held</i> event has to wait, for example behind a parked event. It has been moved out

@@ -79,7 +79,10 @@ final class HandlerTransactions {
             });
   }
 
-  /** Records and applies messages inside a {@link Body}; see {@link Effects#apply}. */
+  /**
+   * Inserts the messages' IDs into the inbox, and calls the handler for the new messages. Call this
+   * method inside a {@link Body}; see {@link Effects#apply}.
+   */
   int apply(
       Connection connection,
       List<Received.WithMessage> records,
