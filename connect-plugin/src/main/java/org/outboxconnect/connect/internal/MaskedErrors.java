@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps validation errors visible although the Connect worker masks them. If a key's value comes
  * from a config provider, newer workers replace the key's validation error with a generic text,
- * because the error could reveal that value. The presets take every {@code database.*} value from a
- * config provider.
+ * because the error could reveal that value. The connector configurations that this project ships
+ * take every {@code database.*} value from a config provider.
  */
 public final class MaskedErrors {
 

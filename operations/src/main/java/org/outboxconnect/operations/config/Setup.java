@@ -97,9 +97,12 @@ final class Setup {
   }
 
   /**
-   * Whether the connector belongs to the one-table setup. Such a connector uses Debezium's {@code
-   * PostgresConnector} with our SMTs, and nothing of the full installation. In addition, one of
-   * these conditions must hold:
+   * Whether the connector belongs to the <i>one-table setup</i>. That setup has only an outbox
+   * table, whereas the <i>full installation</i> adds SQL functions and further tables.
+   *
+   * <p>A connector of the one-table setup uses Debezium's {@code PostgresConnector} with this
+   * project's SMTs. It uses neither the full installation's heartbeat query nor the SMT {@code
+   * OutboxMessage}. In addition, one of these conditions must hold:
    *
    * <ul>
    *   <li>The connector has the heartbeat query of the one-table setup, which contains the text

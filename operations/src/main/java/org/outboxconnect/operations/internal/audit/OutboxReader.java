@@ -130,8 +130,10 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
   }
 
   /**
-   * Reads the outbox's parked, held and spilled events from the table {@code outbox_held}. For each
-   * event, {@code sink} receives the event's ID and whether the event is parked.
+   * Reads the outbox's undelivered events that are stored in the table {@code outbox_held}. For
+   * each event, {@code sink} receives the event's ID and whether the event is <i>parked</i>, which
+   * means that the relay could not send it. An event that is not parked either waits behind a
+   * parked event, waits for its topic, or was moved out of the slot by {@code outboxctl spill}.
    */
   void readHeld(BiConsumer<UUID, Boolean> sink) throws SQLException {
     if (database.hasOur("outbox_held")

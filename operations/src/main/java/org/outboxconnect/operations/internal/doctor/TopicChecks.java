@@ -37,9 +37,9 @@ final class TopicChecks {
       Long.parseLong(String.valueOf(new OutboxGuard<>().config().defaultValues().get(LIMIT)));
 
   /**
-   * The number of bytes that Kafka's record batch adds to an event. The relay does not count these
-   * bytes when it checks an event's size. A topic's {@code max.message.bytes} must therefore exceed
-   * the relay's {@code payload.max.bytes} by at least this much.
+   * An allowance for the bytes that Kafka's record batch adds to an event. The relay does not count
+   * these bytes when it checks an event's size. A topic's {@code max.message.bytes} must therefore
+   * exceed the relay's {@code payload.max.bytes} by at least this much.
    */
   private static final long OVERHEAD = 4_096;
 

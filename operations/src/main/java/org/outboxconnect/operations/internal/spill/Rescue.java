@@ -16,8 +16,11 @@ import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.postgresql.internal.replication.Standbys;
 
 /**
- * Protects the events of one stalled slot from being lost, either by moving them into a table or by
- * storing safety copies of them. This class is part of {@code outboxctl spill}.
+ * Protects the events of one stalled slot from being lost, for the command {@code outboxctl spill}.
+ * Normally, this class moves the events into a table, so that the slot can release their WAL. If it
+ * cannot move them, it falls back on <i>safety copies</i>. A safety copy is a duplicate of an
+ * event, stored in a table while the event itself stays in the slot. The event is restored from its
+ * copy if the slot is lost.
  *
  * <p>The slot's <em>headroom</em> is the amount of WAL that may still be written before the slot
  * exceeds {@code max_slot_wal_keep_size}. Storing events uses up headroom, because it writes new

@@ -14,7 +14,8 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
- * Turns the messages of pgoutput into committed transactions.
+ * Turns the messages of pgoutput into committed transactions, for the command {@code outboxctl
+ * spill}. A <i>spill</i> moves the changes of a stalled slot into a table.
  *
  * <p>With version 1 of the pgoutput protocol, the server buffers a large transaction on its own
  * disk until the commit, even if the transaction contains no event. With version 2, the server

@@ -10,9 +10,10 @@ import org.outboxconnect.smt.internal.row.GuardHost;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
 /**
- * Builds the quarantine records of events that cannot be sent. Such a record has all columns of the
- * row, and the reason why the event cannot be sent. It consists only of strings, so any string
- * converter can write it. Immutable.
+ * Builds the record that goes to the quarantine topic in place of an event that cannot be sent. The
+ * record has the columns of the event's row, and the reason why the event cannot be sent. A column
+ * that is too long is replaced by its length and its hash. The record's key, its value and the
+ * added headers are strings, so any string converter can write them. Immutable.
  *
  * @param topic the quarantine topic
  * @param maxBytes the limit for such a record's key, value and headers together

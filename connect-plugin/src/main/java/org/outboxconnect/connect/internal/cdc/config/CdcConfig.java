@@ -314,10 +314,13 @@ public final class CdcConfig {
   }
 
   /**
-   * Returns how old the relay's acknowledged time can become while the relay is healthy. The
-   * acknowledged time is the commit time up to which Kafka has acknowledged every record, and each
-   * heartbeat stores it in the database. By default, writers store no safety copies until the
-   * acknowledged time is older than the returned age.
+   * Returns how old the relay's <i>acknowledged time</i> can become while the relay is healthy. The
+   * acknowledged time is the commit time up to which Kafka has acknowledged every record. Each
+   * heartbeat stores that time in the database.
+   *
+   * <p>The database uses the returned age to recognize a stalled relay. During a stall, writers
+   * also store each event in a table, so that the event survives a loss of the slot. By default,
+   * they do not start doing so until the acknowledged time is older than the returned age.
    *
    * <p>The result is two heartbeat intervals plus 5 seconds, because the acknowledged time becomes
    * two intervals old even if the relay is healthy. Suppose that the relay writes heartbeat A. The

@@ -23,10 +23,11 @@ public final class EmbeddedSettings extends RelaySettings {
   private static final long MAX_BATCH_BYTES = 4L * 1024 * 1024;
 
   /**
-   * The default of the maximum poll interval. A commit wakes only the relay in the application
-   * instance that committed. If another instance owns the event's bucket, the event has to wait for
-   * that instance's next poll. To limit this wait, the default is shorter than the polling
-   * connector's.
+   * The default of the maximum poll interval. Each instance of the application runs a relay, which
+   * sends only the events of its own <i>buckets</i> (groups of aggregates). A commit wakes only the
+   * relay in the instance that committed. If another instance owns the event's bucket, the event
+   * has to wait for that instance's next poll. To limit this wait, the default is shorter than the
+   * polling connector's.
    */
   private static final String MAX_POLL_MILLIS = "200";
 

@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
  *       MongoDB replica set. The relay reads only durable events, so the outbox looks empty. The
  *       inspection throws if it finds this problem.
  *   <li>An event lacks a field of the index that polls use, so no poll finds the event. The
- *       inspection parks such an event.
+ *       inspection <i>parks</i> such an event, which means that it records the event as
+ *       undeliverable.
  * </ul>
  */
 final class Inspection {

@@ -19,9 +19,9 @@ import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;
 import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
 
 /**
- * Reads and writes the state table of an outbox. That table holds one item for each parked event,
- * and one item for the <i>shared state</i>. The shared state records which relay owns which
- * buckets.
+ * Reads and writes the state table of an outbox. That table holds one item for each <i>parked</i>
+ * event, which is an event that a relay could not send. The table also holds one item for the
+ * <i>shared state</i>, which records which relay owns which buckets (groups of aggregates).
  */
 abstract class DynamoDbState extends Tables implements EventCollection {
 
