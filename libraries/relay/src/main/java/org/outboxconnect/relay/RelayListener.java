@@ -18,7 +18,11 @@ public interface RelayListener {
   /** An attempt to send an event has failed. */
   default void onRefused() {}
 
-  /** An event was parked, and waits for an operator. */
+  /**
+   * An event was <i>parked</i>: the relay could not send it, and has recorded it as undeliverable.
+   * The event waits until an operator retries or discards it. If an SMT or a converter caused the
+   * failure, the relay also retries the event automatically.
+   */
   default void onParked() {}
 
   /**

@@ -49,8 +49,9 @@ final class OffsetSchedule {
   }
 
   /**
-   * A series of consecutive polls at which the offset fitted the slot and the same connection read
-   * the slot. {@code since} is the time of the first poll, and {@code at} is the time of the last.
+   * A series of consecutive offset requests at which the offset fitted the slot and the same
+   * connection read the slot. {@code since} is the time of the poll that made the first request,
+   * and {@code at} is the time of the poll that made the last.
    */
   private record Match(Reader reader, Instant since, Instant at) {}
 

@@ -69,7 +69,7 @@ public final class InboxConsumer implements AutoCloseable {
   /**
    * Waits for the brokers, joins the group and processes records until {@link #close} is called or
    * this thread is interrupted. After an interrupt, the thread's interrupt flag stays set. While no
-   * broker answers, it logs a warning every 30 seconds.
+   * broker answers, the consumer logs a warning every 30 seconds.
    *
    * @throws InboxConsumerException if the dead-letter topic, a table or a privilege is missing, or
    *     a setting is wrong. The consumer has left the group, and nothing is lost
@@ -84,7 +84,7 @@ public final class InboxConsumer implements AutoCloseable {
    * #run} has ended, or after a minute. A handler that takes too long is interrupted and its
    * statement is cancelled; that does not count as an attempt.
    *
-   * <p>Any thread may call this method, also more than once. If a handler or listener calls it, it
+   * <p>Any thread may call this method, also more than once. A call from a handler or listener
    * returns without waiting for the consumer to stop.
    */
   @Override
@@ -97,7 +97,10 @@ public final class InboxConsumer implements AutoCloseable {
     return run.state();
   }
 
-  /** The settings of a consumer and of its redrive. Not thread-safe. */
+  /**
+   * The settings of a consumer. They also apply to a <i>redrive</i>, which retries the consumer's
+   * dead letters. Not thread-safe.
+   */
   public static final class Builder {
 
     private final ConsumerOptions options = new ConsumerOptions();
@@ -121,7 +124,7 @@ public final class InboxConsumer implements AutoCloseable {
      * allow.auto.create.topics=false}. Dead letters are sent compressed.
      *
      * @throws IllegalArgumentException if {@code bootstrap.servers} or {@code group.id} is missing,
-     *     or a deserializer or auto-commit is set
+     *     if a deserializer is set, or if auto-commit is turned on
      */
     public Builder kafka(Map<String, ?> clientSettings) {
       options.kafka = new KafkaSettings(requireNonNull(clientSettings, "clientSettings"));

@@ -33,8 +33,8 @@ public final class SqlStates {
   }
 
   /**
-   * Whether a wait for a lock timed out, or a statement ran longer than the role's statement
-   * timeout allows.
+   * Whether a wait for a lock timed out, or a statement was cancelled, for example by {@code
+   * statement_timeout}.
    */
   public static boolean isTimeout(Throwable failure) {
     return hasState(failure, state -> state.equals("55P03") || state.equals("57014"));

@@ -208,9 +208,12 @@ final class DatabaseChecks {
   }
 
   /**
-   * Reports the slots that cannot be spilled. It also reports the slots that no run of {@code
-   * outboxctl spill} has checked in the last hour, which suggests that the command is not
-   * scheduled. It skips an outbox for which an error has already been reported, because a broken
+   * Reports the slots that {@code outboxctl spill} does not protect. That command moves the events
+   * of a stalled slot into a table, so that the slot can release its WAL. A slot is unprotected if
+   * the command would refuse it. A slot also counts as unprotected if the command has not checked
+   * it in the last hour, which suggests that the command is not scheduled.
+   *
+   * <p>This method skips an outbox for which an error has already been reported, because a broken
    * slot is reported by another check.
    */
   private void spills(List<Outbox> outboxes) throws SQLException {
@@ -259,8 +262,9 @@ final class DatabaseChecks {
   }
 
   /**
-   * Recommends a safety copy of every event if the server can invalidate the slot. The
-   * recommendation is reported as advice, which does not affect the exit code, even with {@code
+   * Recommends a <i>safety copy</i> of every event if the server can invalidate the slot. A safety
+   * copy is a duplicate in a table, from which the event can be restored after the slot is lost.
+   * The recommendation is reported as advice, which does not affect the exit code, even with {@code
    * --production}. The reason is compatibility: a setup that gets the exit code 0 from an earlier
    * release of {@code outboxctl doctor} should get 0 from this release too.
    */

@@ -110,7 +110,11 @@ record History(String table, boolean isFlyway) {
         .collect(Collectors.joining(" OR "));
   }
 
-  /** Whether this history table follows the documented setup, which the class comment describes. */
+  /**
+   * Whether this history table follows the documented setup. With Flyway, it must contain only our
+   * migrations, and one of them must have version 1. With Liquibase, our first change set must have
+   * its documented ID, such as {@code outbox-1}.
+   */
   private boolean isDocumented(PostgresDatabase database, Migrations migrations)
       throws SQLException {
     return database.holds(

@@ -27,7 +27,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The commands for events that a relay has parked. */
+/**
+ * The commands for <i>parked</i> events, which are events that a relay could not send and has
+ * recorded as undeliverable.
+ */
 @Command(
     name = "parked",
     description =

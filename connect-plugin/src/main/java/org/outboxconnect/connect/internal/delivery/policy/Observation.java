@@ -161,7 +161,10 @@ public sealed interface Observation {
     EVENT
   }
 
-  /** How an event would be retried if the task parked it. */
+  /**
+   * How an event would be retried if the task parked it. To <i>park</i> an event means to record it
+   * in the database as undeliverable, so that the task can continue with other events.
+   */
   enum Parking {
     /** The event is parked already, and the attempt that has just failed was an automatic retry. */
     REPEATED,

@@ -19,11 +19,13 @@ public final class Expiry {
    * thread is interrupted.
    */
   public static long cleanUp(Sql sql, Table outbox, Duration retention) throws SQLException {
-    // Each parked event has a "parked row" in the table <outbox>_parked. A relay leaves that row
-    // behind if it stops after marking the event as published, but before deleting the row. So
-    // delete the parked rows whose event is published or gone. Doing this before the events are
-    // deleted also guards against a wrong table name. A table that is not an outbox has no
-    // <outbox>_parked, so the query fails before anything is deleted.
+    // First delete the rows of <outbox>_parked whose event is published or gone. That table has a
+    // row for each event that a relay could not send. If a retry succeeds, the relay marks the
+    // event as published, and then deletes the row. The row is left behind if the relay stops
+    // between those two steps.
+    //
+    // Cleaning up <outbox>_parked first also guards against a wrong table name. A table that is not
+    // an outbox has no <outbox>_parked, so the query fails before anything is deleted.
     List<String> orphans =
         sql.query(
             "SELECT event_id FROM %s p LEFT JOIN %s e ON e.id = p.event_id WHERE e.id IS NULL OR e.published_at IS NOT NULL ORDER BY 1 %s"

@@ -85,7 +85,10 @@ public final class OutboxContainers implements Startable {
     return TestcontainersConfiguration.getInstance().getEnvVarOrProperty(key, defaultImage);
   }
 
-  /** Overrides one key of the preset {@code outbox-cdc.json}. Call it before the relay starts. */
+  /**
+   * Overrides one setting of the connector, whose configuration is based on the file {@code
+   * outbox-cdc.json}. Call this method before the relay starts.
+   */
   public synchronized OutboxContainers withConnectorSetting(String key, String value) {
     if (relayStarted) {
       throw new IllegalStateException(

@@ -16,12 +16,16 @@ import org.outboxconnect.relay.store.StoreSession.Batch;
 import org.outboxconnect.relay.store.StoreSession.Query;
 
 /**
- * Polls the outbox and relays the events of some buckets, for the life of one database session
- * ({@link StoreSession}). The engine's <i>host</i>, which is a Connect task or the embedded relay,
- * supplies the thread and the {@link Sender}. The engine reads events, sends them, and <i>marks</i>
- * them as published once Kafka has acknowledged them. An engine's in-memory state is discarded when
- * its session ends, and the next engine starts from what is stored in the database. Only one thread
- * at a time may use an engine, but any thread may call {@link #wakeUp}.
+ * Polls the outbox, sends its events to Kafka, and marks them as published once Kafka has
+ * acknowledged them. Several relays can share an outbox. Its aggregates are therefore divided into
+ * <i>buckets</i>, and an engine reads only the buckets that it owns.
+ *
+ * <p>An engine lasts for one database session ({@link StoreSession}). Its in-memory state is
+ * discarded when that session ends, and the next engine starts from what is stored in the database.
+ *
+ * <p>The engine's <i>host</i>, which is a Connect task or the embedded relay, supplies the thread
+ * and the {@link Sender}. Only one thread at a time may use an engine, but any thread may call
+ * {@link #wakeUp}.
  */
 public final class Engine implements AutoCloseable {
 
@@ -40,10 +44,10 @@ public final class Engine implements AutoCloseable {
   /**
    * The time between two periodic rescans.
    *
-   * <p>An event is <i>held</i> if it has to wait, for example behind a parked event. The engine
-   * passes such an event to {@link StoreSession#hold}, after which normal reads skip the event. A
-   * <i>rescan</i> makes the next reads consider all unpublished events again, including the held
-   * ones.
+   * <p>An event is <i>parked</i> if the relay could not send it. An event is <i>held</i> if it has
+   * to wait, for example behind a parked event. The engine passes each held event to {@link
+   * StoreSession#hold}, after which normal reads skip the event. A <i>rescan</i> makes the next
+   * reads consider all unpublished events again, including the held ones.
    *
    * <p>The engine requests a rescan as soon as it knows that held events can be sent. The periodic
    * rescan covers two cases in which the engine does not know that reads are skipping an event that

@@ -16,10 +16,11 @@ import org.outboxconnect.relay.internal.store.Renewal;
 import org.outboxconnect.relay.store.StoreSession;
 
 /**
- * A relay's claim to its buckets, which expires unless the relay renews it. Each {@link
- * DocumentSession} of a relay has one lease. The {@link SharedState} lists the sessions of all
- * relays, with the buckets that each session owns. An entry in that list is called a <i>member</i>,
- * and is the stored form of a lease. Thread-safe.
+ * A relay's claim to its <i>buckets</i>, which are the groups of aggregates whose events it sends.
+ * The claim expires unless the relay renews it. Each {@link DocumentSession} of a relay has one
+ * lease. The {@link SharedState} lists the sessions of all relays, with the buckets that each
+ * session owns. An entry in that list is called a <i>member</i>, and is the stored form of a lease.
+ * Thread-safe.
  *
  * <p>Expiry does not compare the clocks of different machines. Instead, each member stores a count
  * of its renewals, and the other sessions watch that count. Suppose that session A stops renewing.
@@ -140,9 +141,9 @@ final class Lease {
 
   /**
    * Returns this session's share, which consists of the number of relays that divide the buckets
-   * among themselves, and this relay's index among them. The first call adds this relay to those
-   * relays. The relay calls this method every second, so later calls save a read by returning the
-   * share that was cached at the last renewal.
+   * among themselves, and this relay's index among them. The first call makes this relay take part
+   * in that division. The relay calls this method every second, so later calls save a read by
+   * returning the share that the last {@link #update} has cached.
    */
   StoreSession.Share share() {
     if (!isBalanced) {
@@ -207,10 +208,11 @@ final class Lease {
   }
 
   /**
-   * Returns the buckets that the {@link Fence} owned at the last renewal. The fence is a member
-   * that stands for no real relay. It owns the buckets that contain held events, such as events
-   * that wait behind a parked event. A relay of an earlier release may not see held events, and
-   * would send later events ahead of them. The fence keeps such a relay from taking those buckets.
+   * Returns the buckets that the {@link Fence} owned at the last {@link #update}. The fence is a
+   * member that stands for no real relay. It owns the buckets that contain held events, such as
+   * events that wait behind a parked event. A relay of an earlier release may not see held events,
+   * and would send later events ahead of them. The fence keeps such a relay from taking those
+   * buckets.
    */
   Set<Integer> fenced() {
     return fenced;

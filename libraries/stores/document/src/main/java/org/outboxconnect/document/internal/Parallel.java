@@ -15,8 +15,9 @@ public final class Parallel {
   private Parallel() {}
 
   /**
-   * Runs a request for each input, and returns the results in order. After a failure, it starts no
-   * further request.
+   * Runs a request for each input, and returns the results in order. If a request fails, this
+   * method first waits for the requests of the earlier inputs. It then cancels the remaining
+   * requests, and throws.
    */
   public static <T, R> List<R> map(List<T> inputs, Function<T, R> request) {
     if (inputs.size() < 2) {

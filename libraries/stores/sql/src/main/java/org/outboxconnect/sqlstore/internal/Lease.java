@@ -18,8 +18,9 @@ import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
 /**
- * Manages the lease through which a polling relay owns buckets. The lease belongs to one {@link
- * SqlSession}, called the session below. It consists of the session's row in {@code
+ * Manages a polling relay's <i>lease</i>, which is its expiring claim to some buckets. A bucket is
+ * a group of aggregates whose events one relay sends. The lease belongs to one {@link SqlSession},
+ * called the session below. It consists of the session's row in {@code
  * <outbox>_relay}, and the rows of {@code <outbox>_bucket} that name the session.
  *
  * <p>The session owns its buckets for as long as its row exists. Other relays delete the row once

@@ -3,8 +3,8 @@ package org.outboxconnect.records.internal.guard;
 import java.util.Locale;
 
 /**
- * The rules that a row can break, in the order in which they are checked. Only the first violation
- * is reported.
+ * The rules that an outbox row can break. If a row breaks several rules, only the first violation
+ * that is found is reported.
  */
 public enum Rule {
   EVENT_ID(Hints.COLUMN),
