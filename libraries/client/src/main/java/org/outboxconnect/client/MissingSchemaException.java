@@ -3,8 +3,8 @@ package org.outboxconnect.client;
 import java.sql.SQLException;
 
 /**
- * The function or table that this call needs doesn't exist in the database, or not on the search
- * path. The server has aborted the transaction; the caller must roll back.
+ * A function, table or column that this call needs does not exist in the database, or is not on the
+ * search path. The transaction must not be continued, and the caller must roll it back.
  */
 public final class MissingSchemaException extends OutboxException {
 

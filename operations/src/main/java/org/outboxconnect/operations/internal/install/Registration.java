@@ -141,8 +141,9 @@ public final class Registration {
         String old = outbox.slots().stream().map(Sql::literal).collect(Collectors.joining(", "));
         sql.append(DETACH.formatted(Sql.literal(outbox.table()), old));
         if (database.qualify("outbox_copies") != null) {
-          // Delete the safety copies too. They belong to events that were written in the original
-          // database, and that database's slot delivers those events.
+          // Also delete the safety copies, from which events are restored if a slot is lost. These
+          // copies belong to events that were written in the original database, and that database's
+          // slot delivers those events.
           sql.append(DETACH_COPIES.formatted(Sql.literal(outbox.table()), old));
         }
         sql.append(outbox.with(slot, outbox.publication(), outbox.shards()).registration())

@@ -237,8 +237,8 @@ public record Outbox(
   }
 
   /**
-   * Whether an embedded relay, in an application or in {@code outboxctl relay}, is polling some of
-   * this outbox's buckets.
+   * Whether an embedded relay, in an application or in {@code outboxctl relay}, is polling this
+   * outbox.
    */
   public boolean hasEmbeddedRelay(PostgresDatabase database) throws SQLException {
     String query = "SELECT %s AS instances".formatted(RelayInstance.column("?::regclass::oid"));
@@ -272,8 +272,9 @@ public record Outbox(
   }
 
   /**
-   * Returns the SQL statement with which an operator clears the possible gap of an outbox. The
-   * statement names the function's schema, so that it works with any search path.
+   * Returns the SQL statement with which an operator clears the <i>possible gap</i> of an outbox,
+   * which is the stored warning that some of its events may have been lost. The statement names the
+   * function's schema, so that it works with any search path.
    */
   public static String clearGap(PostgresDatabase database, String table) throws SQLException {
     return "SELECT %s.outbox_clear_gap(%s)".formatted(Registry.home(database), Sql.literal(table));

@@ -42,7 +42,7 @@ final class Transfer {
   private Identity lastSpilled;
 
   /**
-   * Prepares one pass, and reads which transaction was spilled last.
+   * Prepares one pass, and reads which transaction an earlier pass has stored last.
    *
    * @param store the connection that stores the events. It has {@code synchronous_commit=local}, so
    *     that a commit never holds its locks while it waits for a standby

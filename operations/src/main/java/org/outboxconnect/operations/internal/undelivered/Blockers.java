@@ -14,7 +14,7 @@ import org.outboxconnect.storeadmin.PendingEvents.State;
 /**
  * Finds, for each pending event, the event that blocks its delivery. A pending event is an
  * undelivered event that is either parked or waiting, for example behind a parked event. The memory
- * use of this class grows only with the number of parked events.
+ * use of this class grows only with the number of blocking events.
  */
 final class Blockers {
 

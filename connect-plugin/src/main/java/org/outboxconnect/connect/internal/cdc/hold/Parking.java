@@ -11,6 +11,11 @@ import org.slf4j.LoggerFactory;
 /**
  * The state that a task with {@code on.violation=park} keeps when it reconnects to the slot: the
  * rules that decide whether an event can be sent, the counters, and what has been logged.
+ *
+ * <p>With this setting, the task <i>holds</i> an event that it cannot send yet, which means that it
+ * stores the event in the table {@code outbox_held}. A held event is <i>parked</i> if it cannot be
+ * sent at all until the cause has been fixed. To <i>release</i> a held event is to send it from
+ * that table.
  */
 public final class Parking {
 

@@ -16,7 +16,7 @@ public final class Human {
 
   private Human() {}
 
-  /** Formats a size with at least two digits, for example {@code 4.8 GiB}. */
+  /** Formats a size in a binary unit, for example {@code 4.8 GiB} or {@code 48 GiB}. */
   public static String bytes(long bytes) {
     return bytes((double) bytes);
   }

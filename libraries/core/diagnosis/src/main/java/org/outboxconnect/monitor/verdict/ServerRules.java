@@ -39,8 +39,8 @@ public final class ServerRules {
   }
 
   /**
-   * Diagnoses a server whose polls fail, with advice that depends on whether it has a one-table
-   * setup.
+   * Diagnoses a server whose polls fail, with advice that depends on whether the server has the
+   * one-table setup. That setup consists of only an outbox table, a publication and a slot.
    */
   public static Diagnosis unreachable(
       @Nullable String since, @Nullable Reading<?> failure, boolean isOneTable) {
@@ -75,9 +75,9 @@ public final class ServerRules {
   /**
    * Reports that the monitor cannot see a database's outboxes or dead letters, and why.
    *
-   * @param isCovered whether the monitor already watches outboxes of this database, or this server
-   *     is a standby and the monitor watches a primary too. In either case, the monitor does not
-   *     need the database to list its outboxes
+   * @param isCovered whether the monitor can do without this database's list of outboxes. That is
+   *     the case if the monitor already watches outboxes of this database. It is also the case if
+   *     this server is a standby, and the monitor watches a primary too
    * @param seesOutbox whether the monitor watches any outbox on any server
    */
   public static Optional<Diagnosis> unknown(

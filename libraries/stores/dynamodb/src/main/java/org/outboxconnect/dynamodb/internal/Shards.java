@@ -59,9 +59,10 @@ final class Shards {
   private int rounds;
 
   /**
-   * Creates a reader that passes the bucket of each new event to {@code onInsert}. When the reader
-   * finds a new shard, it calls {@code onInsert} for every bucket, because it may have missed some
-   * of that shard's records.
+   * Creates a reader that passes the bucket of each new event to {@code onInsert}. A bucket is one
+   * of the groups of aggregates that the relays divide among themselves. When the reader finds a
+   * new shard, it calls {@code onInsert} for every bucket, because it may have missed some of that
+   * shard's records.
    */
   Shards(DynamoDbStreamsClient client, String stream, IntConsumer onInsert, Insertions insertions) {
     this.insertions = insertions;

@@ -117,8 +117,8 @@ final class KafkaFacts {
   }
 
   /**
-   * The settings of any one broker; empty if access is denied, as it is by some providers of
-   * managed Kafka.
+   * Returns the settings of any one broker, or an empty map if the request for them fails. Some
+   * providers of managed Kafka deny that request.
    */
   private Map<String, String> brokerSettings() {
     String any = answer(admin.describeCluster().nodes()).iterator().next().idString();
