@@ -63,8 +63,8 @@ final class Post {
 
   /**
    * Posts the body to the address once. If either supplier throws an exception, this method catches
-   * it and returns a failed outcome. Otherwise, the exception would end the thread that delivers
-   * the alerts.
+   * it and returns a failed outcome. An uncaught exception would end the thread that delivers the
+   * alerts.
    */
   Outcome send(Supplier<URI> address, Supplier<String> body) throws InterruptedException {
     try {

@@ -52,7 +52,8 @@ final class Progress {
 
   /**
    * Logs the warnings and possible gaps that a database check has found, except those that the
-   * previous check had found too.
+   * previous check had found too. A <i>possible gap</i> is a sign that some events may never reach
+   * Kafka, for example because the slot was lost.
    */
   synchronized void report(Findings findings) {
     for (String warning : findings.warnings()) {

@@ -4,7 +4,10 @@ import static java.util.Objects.requireNonNull;
 
 import org.outboxconnect.client.consumer.internal.processing.Redrive;
 
-/** Redrives the records that an {@link InboxConsumer} has dead-lettered. */
+/**
+ * Makes another attempt to apply the records that an {@link InboxConsumer} has dead-lettered. Such
+ * an attempt is called a <i>redrive</i>.
+ */
 public final class DeadLetters {
 
   private DeadLetters() {}

@@ -28,9 +28,10 @@ import org.outboxconnect.storeadmin.PendingEvents.State;
 import picocli.CommandLine.Option;
 
 /**
- * Implements the option {@code --include-waiting} and its related options. A <i>waiting</i> event
- * is an undelivered event that is not parked itself. When the user selects parked events, these
- * options also select the waiting events that would provably fail in the same way.
+ * Implements the option {@code --include-waiting} and its related options. A <i>parked</i> event is
+ * one that the relay has set aside because it cannot send the event. A <i>waiting</i> event is an
+ * undelivered event that is not parked itself. When the user selects parked events, these options
+ * also select the waiting events that would provably fail in the same way.
  *
  * <p>A validation rule checks certain properties of an event, such as its aggregate type and its
  * topic. Suppose that an event was parked for violating such a rule. A waiting event with the same

@@ -33,9 +33,10 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
  *       table, so the order is correct again; see {@link Holding}.
  * </ol>
  *
- * <p>The correction in step 3 depends on redelivery by the slot. The slot does not redeliver a
- * fallback row, so nothing could correct a wrong order that involves a fallback row. This class
- * therefore follows two rules:
+ * <p>The correction in step 3 depends on redelivery by the slot. A <i>fallback row</i> is an event
+ * that the task reads from the outbox table, because the slot cannot deliver it. A fallback row is
+ * never redelivered by the slot, so nothing could correct a wrong order that involves such a row.
+ * This class therefore follows two rules:
  *
  * <ul>
  *   <li>While a fallback row may be in flight, no event is stored.
@@ -169,9 +170,12 @@ final class Sorter {
   }
 
   /**
-   * Parks an event that has caused the task to fail. The event comes from the slot's stream or is a
-   * fallback row, and was not sent from the table of held events. This method therefore adds the
-   * event to that table before it marks the event as parked.
+   * Parks an event that has caused the task to fail. A parked event stays in the table of held
+   * events until it is retried or discarded.
+   *
+   * <p>The given event comes from the slot's stream or is a fallback row, and was not sent from the
+   * table of held events. This method therefore adds the event to that table before it marks the
+   * event as parked.
    */
   void park(Triage.Event event, Culprit culprit) throws SQLException {
     HeldStore.NewRow row = rowOf(event, Decision.QUEUE);

@@ -12,6 +12,10 @@ import java.util.stream.Stream;
  * task requests a restart, for whatever reason, it passes the whole history on to its
  * <i>successor</i>, the task that replaces it.
  *
+ * <p>A task can leave an event in the database instead of sending it. It <i>holds</i> an event that
+ * has to wait, for example until its topic is available. It <i>parks</i> an event that cannot be
+ * sent, until that event is retried or discarded.
+ *
  * <p>When an event fails, a task may <i>diagnose</i> it, by running it through a copy of the SMTs
  * without sending it (see {@link Diagnosis}). This trial has a risk. An SMT that removes duplicates
  * may remember the event as seen, and drop the event when it is really sent. The history therefore

@@ -15,10 +15,10 @@ public final class StoreStatus {
   private StoreStatus() {}
 
   /**
-   * Converts the status of one outbox. Three fields of the result are always left empty: the slots,
-   * the description of a problem, and the possible gap. Stores other than PostgreSQL have no values
-   * for these fields. For PostgreSQL, {@link OutboxAdmin} reports problems and gaps separately, as
-   * findings.
+   * Converts the status of one outbox. Several fields of the result, such as {@code slots} and
+   * {@code heartbeatAge}, apply only to PostgreSQL, and are always left empty. The fields {@code
+   * problem} and {@code possibleGap} are empty too. For PostgreSQL, {@link OutboxAdmin} reports
+   * their content separately, as findings.
    */
   public static RelayStatus of(String table, OutboxAdmin.Status status) {
     OutboxAdmin.Relay relay = status.relay();

@@ -7,6 +7,10 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
 /**
  * What a database reports about its own outboxes and inboxes.
  *
+ * <p>An outbox on PostgreSQL has one of two setups. The <i>full installation</i> includes the SQL
+ * functions and all tables of Outbox Connect. The <i>one-table setup</i> has the outbox table, but
+ * no SQL functions.
+ *
  * @param installed whether the database has the full installation, in any version of its SQL schema
  * @param outboxes the number of rows in {@code outbox_status}, or why they were not read
  * @param deadLetters one entry for each consumer that has dead letters

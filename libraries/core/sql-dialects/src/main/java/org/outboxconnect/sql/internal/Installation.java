@@ -281,7 +281,7 @@ public record Installation(Table table, boolean isInbox) {
     return "Drop the tables of %s: %s".formatted(table, String.join(", ", names));
   }
 
-  /** The tables of this installation that exist. */
+  /** The tables of this installation that exist with all their columns. */
   public List<Table> existing(Sql sql) throws SQLException {
     List<Table> existing = new ArrayList<>();
     for (Definition definition : definitions(sql)) {
