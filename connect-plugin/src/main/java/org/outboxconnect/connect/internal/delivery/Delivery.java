@@ -211,8 +211,8 @@ public final class Delivery {
   }
 
   /**
-   * Whether the connector has an SMT other than ours and Debezium's {@code EventRouter}. Such an
-   * SMT may change or drop an event.
+   * Whether the connector has an SMT other than those of Outbox Connect and Debezium's {@code
+   * EventRouter}. Such an SMT may change or drop an event.
    */
   public boolean hasForeignSmts() {
     return !connector.hasOnlyKnownSmts();

@@ -30,10 +30,11 @@ import org.outboxconnect.connect.internal.delivery.policy.Suspects;
  * and the number of tasks in a row that have failed. Each further item has one of three forms:
  *
  * <ul>
- *   <li>{@code diagnosed-EVENT} names an event that a task has run through a copy of the SMTs, to
- *       find out why the event failed.
+ *   <li>{@code diagnosed-EVENT} gives the hashed ID of an event that a task has run through a copy
+ *       of the SMTs, to find out why the event failed.
  *   <li>{@code suspect-TOPIC-EVENT} names a <i>suspect</i>, which is an event at which an earlier
- *       task has failed.
+ *       task has failed. TOPIC and EVENT are hashes of the topic's name and the event's ID. EVENT
+ *       is {@code all} if all events of the topic are suspects.
  *   <li>{@code FAULT-MILLIS-REPLICAS-TOPIC} is a {@link Note} about a topic's fault. It gives the
  *       kind of fault and its time. REPLICAS is a number of in-sync replicas that has proved too
  *       low for writing to the topic, or 0 if no such number is known.

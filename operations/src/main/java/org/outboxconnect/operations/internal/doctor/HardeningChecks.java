@@ -6,7 +6,7 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
 /**
  * Checks for two restrictions with which a DBA can break the outbox or the inbox: revoked
- * privileges on system views, and row-level security on our tables.
+ * privileges on system views, and row-level security on the tables of Outbox Connect.
  */
 record HardeningChecks(PostgresDatabase database, Report report) {
 

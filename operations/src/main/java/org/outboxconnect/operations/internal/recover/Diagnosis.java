@@ -85,7 +85,8 @@ final class Diagnosis {
    * The number of unpublished rows that will not reach Kafka unless the recovery resends them. The
    * number includes the missed rows, whose inserts the slot may never have seen. If the relay may
    * be Debezium's {@code PostgresConnector}, the number also includes the fallback rows, because
-   * that connector does not publish them.
+   * that connector does not publish them. A <i>fallback row</i> is an event that stays in the
+   * outbox table because the slot cannot deliver it.
    */
   final long strandedRows;
 

@@ -26,8 +26,9 @@ import org.outboxconnect.connect.internal.cdc.store.Moment;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
- * Reads fallback rows as change events. It finds the rows through their flags. A flag is a row of
- * {@code outbox_fallback} that marks an outbox row as a fallback row.
+ * Reads fallback rows as change events. A <i>fallback row</i> is an event that stays in the outbox
+ * table because the slot cannot deliver it. This class finds those rows through their flags. A
+ * <i>flag</i> is a row of {@code outbox_fallback} that marks an outbox row as a fallback row.
  *
  * <p>An <i>installation</i> is a schema in which the outbox migrations ran. A database can have
  * several installations, and each has its own table {@code outbox_fallback}.

@@ -35,14 +35,16 @@ import org.slf4j.LoggerFactory;
  *
  * <p>At the end of a round, two situations call for evidence that the slot still delivers an
  * outbox's rows. In the first, the outbox's sequence has advanced by more than the number of rows
- * that have arrived, so the slot may have skipped rows. In the second, housekeeping is waiting to
- * mark the outbox's retained rows as published. Housekeeping marks those rows only after the relay
- * has read a later row of the same outbox.
+ * that have arrived, so the slot may have skipped rows. In the second, the housekeeping job is
+ * waiting to mark the outbox's retained rows as published. Retained rows are those that stay in the
+ * table after delivery. Housekeeping marks those rows only after the relay has read a later row of
+ * the same outbox.
  *
  * <p>In both situations, it is enough evidence if a newer row of the same outbox arrives through
  * the slot. If no such row arrives, the relay inserts a test row, the <i>probe</i>, into the
  * outbox. A probe that has not arrived by the end of the next round counts as lost. The relay then
- * reports a possible gap, and writers store fallback rows until a probe arrives.
+ * reports that events may have been skipped. Until a probe arrives, writers store their events as
+ * fallback rows, which the relay reads from the outbox table instead of the slot.
  *
  * <p>{@link #beginRound} and {@link #recordReads} may be called on other threads.
  */

@@ -9,9 +9,9 @@ import org.outboxconnect.connect.internal.cdc.slot.Slot;
 import org.outboxconnect.connect.internal.cdc.store.SpillStore;
 
 /**
- * The changes that {@code outboxctl spill} has moved out of the slot. They are older than the
- * changes that are still in the slot. As in the slot, changes are removed only in order, oldest
- * first.
+ * The <i>spilled</i> changes, which {@code outboxctl spill} has moved from the slot into a table so
+ * that PostgreSQL can release the WAL. They are older than the changes that are still in the slot.
+ * As in the slot, changes are removed only in order, oldest first.
  *
  * <p>A <i>session</i> is one connection of the relay to the slot (the class {@code Session}).
  */
@@ -50,10 +50,11 @@ public final class SpillTable {
     }
     // Nothing proves that the spilled changes were sent, even if the stale offset points at a later
     // change in the slot. The spilled changes must therefore be read again. The later changes in
-    // the slot must be read again too, or held events could be reordered. When the relay reads an
-    // event that it already holds, it moves that event to the end of the held events. Suppose that
-    // event A is spilled, that the later event B is in the slot, and that the relay already holds
-    // both. If only A were read again, A would end up behind B.
+    // the slot must be read again too, or held events could be reordered. A held event is one that
+    // the relay has stored in a table to send it later. When the relay reads an event that it
+    // already holds, it moves that event to the end of the held events. Suppose that event A is
+    // spilled, that the later event B is in the slot, and that the relay already holds both. If
+    // only A were read again, A would end up behind B.
     return Position.NONE;
   }
 

@@ -43,8 +43,9 @@ public final class Attributes {
    * <i>held</i> event has to wait, for example behind a parked event.
    *
    * <p>The attribute {@code pending} is the partition key of the index of unpublished events, and
-   * normally contains the event's bucket. Adding this number therefore moves the event to another
-   * partition of the index. Normal polls do not read that partition.
+   * normally contains the event's bucket, one of the 64 groups into which aggregates are divided.
+   * Adding this number to {@code pending} moves the event to another partition of the index. Normal
+   * polls do not read that partition.
    *
    * <p>The number is 2^64 so that the event's bucket can still be read. Every release of Outbox
    * Connect takes the bucket from the low 64 bits of {@code pending}, and the addition leaves those

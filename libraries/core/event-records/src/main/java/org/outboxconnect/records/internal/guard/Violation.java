@@ -5,9 +5,9 @@ package org.outboxconnect.records.internal.guard;
  *
  * @param rule the rule that the event breaks
  * @param reason how the event breaks the rule. The text does not quote the event's content.
- * @param topic the topic to which the event would have been sent. If no valid topic name can be
- *     derived for the event, the value comes from {@code OutboxRow.topic()}, and serves only for
- *     log and error messages.
+ * @param topic the topic to which the event would have been sent. If that topic is unknown, or its
+ *     name would be invalid, the value is a substitute, such as {@code OutboxRow.topic()} or {@code
+ *     none}. A substitute serves only for log and error messages.
  * @param hint advice on how to fix the violation. The advice does not include the option of
  *     quarantining the event.
  */

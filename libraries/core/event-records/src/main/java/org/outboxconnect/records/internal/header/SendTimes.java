@@ -33,7 +33,8 @@ public record SendTimes(long maxAgeMillis) {
 
   /**
    * The default for {@code maxAgeMillis}, which is five minutes. For comparison, Kafka's own
-   * producer gives up on a record after three minutes.
+   * producer by default gives up on a record after at most three minutes ({@code max.block.ms} plus
+   * {@code delivery.timeout.ms}).
    */
   private static final long DEFAULT_MILLIS = 300_000;
 
