@@ -14,8 +14,9 @@ import java.util.List;
 public final class OwnersGrant {
 
   /**
-   * The template of a block that runs a statement for each of our tables, partitions and sequences.
-   * The first argument is the query that lists the tables, and the second is the statement.
+   * The template of a block that runs a statement for each table, partition and sequence of Outbox
+   * Connect. The first argument is the query that lists the tables, and the second is the
+   * statement.
    */
   private static final String FOR_EACH_RELATION =
       """

@@ -6,7 +6,8 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
 /**
  * Explains to the user why PostgreSQL still keeps WAL on the disk after a spill, for example
- * because of an open transaction or another slot.
+ * because of an open transaction or another slot. In a <i>spill</i>, {@code outboxctl spill} moves
+ * the events of a stalled slot into a table, so that PostgreSQL can release the WAL.
  */
 final class WalHolders {
 

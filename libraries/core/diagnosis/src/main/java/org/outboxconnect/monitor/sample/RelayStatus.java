@@ -211,7 +211,7 @@ public record RelayStatus(
     return relay.equals("cdc");
   }
 
-  /** Whether the relay holds the events of a topic that it cannot write to. */
+  /** Whether events are waiting because the relay cannot write to their topic. */
   public boolean waitsForTopic() {
     return problem != null
         && problemCode != null
@@ -220,8 +220,9 @@ public record RelayStatus(
 
   /**
    * Whether the relay has read events from the slot but has parked or held them. If so, {@link
-   * #relayDelay} does not show how far the slot is behind. That delay includes held events, such as
-   * those behind a parked event, although the slot has already delivered them.
+   * #relayDelay} does not show how far the slot is behind. That delay includes the held events,
+   * although the slot has already delivered them. A held event is one that waits behind a parked
+   * event, or for its topic to become available.
    */
   public boolean holdsEvents() {
     return !isPolling()

@@ -8,7 +8,8 @@ import java.util.Optional;
 /**
  * Manages the columns {@code held} and {@code lane} and their index, which schema version 3 adds to
  * an outbox. The index lets a polling relay read only the events of its own buckets, and skip the
- * held events.
+ * held events. A <i>bucket</i> is one of the 64 groups into which aggregates are divided, so that
+ * relays can share the work.
  *
  * <p>A relay sets the column {@code held} to 1 for an event that has to wait. The database computes
  * the column {@code lane}. For an unpublished event, the lane is the number of the event's bucket,

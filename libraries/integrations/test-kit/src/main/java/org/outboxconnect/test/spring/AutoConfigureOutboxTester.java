@@ -17,8 +17,9 @@ import org.springframework.test.context.TestPropertySource;
 
 /**
  * Adds an {@link OutboxTester} bean to a {@code @SpringBootTest} or a test slice with a database,
- * such as {@code @DataJpaTest}. It also turns off the inbox listeners and housekeeping, so that the
- * test needs no Kafka. A {@code @TestPropertySource} on the test class can turn them on again.
+ * such as {@code @DataJpaTest}. It also turns off the inbox listeners, the embedded relay and
+ * housekeeping, so that the test needs no Kafka. A {@code @TestPropertySource} on the test class
+ * can turn them on again.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

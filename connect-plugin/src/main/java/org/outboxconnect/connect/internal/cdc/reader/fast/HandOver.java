@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * records in one batch, which the task takes whole. Thread-safe.
  *
  * <p>A batch that is ready to be taken is called <i>due</i>. The batch becomes due when it is full,
- * or when the replication socket has no more data. If neither happens, the batch becomes due after
- * the task has waited a few milliseconds.
+ * or when the replication socket has no more data. If neither happens, the task takes the batch
+ * after a short wait, whose length is proportional to the maximum number of records in a batch.
  */
 final class HandOver implements QueueProvider<DataChangeEvent> {
 

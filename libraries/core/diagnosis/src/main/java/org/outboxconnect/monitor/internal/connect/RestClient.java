@@ -135,8 +135,9 @@ public final class RestClient {
   }
 
   /**
-   * The URL of the worker that answered last. It contains no user name or password, because a
-   * configured worker URL is not allowed to contain them.
+   * The URL of the worker that gets the next request, normally the one that answered last. The URL
+   * contains no user name or password, because a configured worker URL is not allowed to contain
+   * them.
    */
   public String url() {
     return workers.get(preferred).toString().replaceFirst("/+$", "");
