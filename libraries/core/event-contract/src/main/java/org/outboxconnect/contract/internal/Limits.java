@@ -1,6 +1,9 @@
 package org.outboxconnect.contract.internal;
 
-/** The limits of an event. The table's constraints enforce the same values for SQL callers. */
+/**
+ * The limits of an event. For SQL callers, the outbox table's constraints enforce the same limits
+ * on the payload, on the key and headers, and on the aggregate type.
+ */
 public final class Limits {
 
   /** The default limit for a payload, in bytes. */

@@ -10,9 +10,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Periodically renews a polling relay's session with its database. The relay owns its buckets only
- * while that session lasts. If the session times out, other relays can take the buckets. The
- * renewal prevents such a timeout while this process runs.
+ * Periodically renews a polling relay's session with its database. Relays share their work by
+ * dividing the aggregates into groups, called <i>buckets</i>. A relay owns its buckets only while
+ * its session lasts. If the session times out, other relays can take the buckets. The renewal
+ * prevents such a timeout while this process runs.
  *
  * <p>Kafka Connect does not poll a task that is paused or whose producer is blocked. The renewal
  * therefore runs on its own thread, and not as a part of each poll.

@@ -16,7 +16,8 @@ import org.outboxconnect.storeadmin.Finding;
 
 /**
  * Gives the polling relay access to one outbox in a document store. Each time the relay connects,
- * it opens a {@link DocumentSession}. The session owns the relay's buckets through a {@link Lease},
+ * it opens a {@link DocumentSession}. Relays share their work by dividing the aggregates into
+ * groups, called <i>buckets</i>. The session owns the relay's buckets through a {@link Lease},
  * which expires unless the relay renews it.
  */
 final class DocumentStore implements OutboxStore {

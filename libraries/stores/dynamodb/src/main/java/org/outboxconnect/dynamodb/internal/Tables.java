@@ -75,9 +75,9 @@ class Tables implements Definition {
 
   /**
    * Returns the definitions of an outbox's events table and state table. The relays update their
-   * shared state frequently, because each relay has to keep renewing its ownership of its buckets.
-   * If the state were stored in the events table, all those updates would appear in that table's
-   * DynamoDB stream. The state therefore has a table of its own.
+   * shared state frequently, because each relay has to keep renewing its claim on the aggregates
+   * that it publishes. If the state were stored in the events table, all those updates would appear
+   * in that table's DynamoDB stream. The state therefore has a table of its own.
    */
   static List<CreateTableRequest> outbox(String name) {
     GlobalSecondaryIndex pending =

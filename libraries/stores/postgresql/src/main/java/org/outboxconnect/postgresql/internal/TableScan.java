@@ -19,7 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the next outbox rows in the buckets that a polling relay owns.
+ * Finds the next outbox rows in the buckets that a polling relay owns. A <i>bucket</i> is one of
+ * the groups into which an outbox's aggregates are divided.
  *
  * <p>A row's <i>position</i> is its number from the table's sequence. Suppose that event A was
  * committed before event B of the same aggregate was inserted. A then has the smaller position, and

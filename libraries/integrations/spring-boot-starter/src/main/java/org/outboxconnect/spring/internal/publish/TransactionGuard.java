@@ -28,7 +28,8 @@ final class TransactionGuard {
   private boolean hasFailed;
 
   /**
-   * Sets the mark, unless it has already been set. Throws only if the connection cannot be opened.
+   * Sets the mark, unless it has already been set. This method throws only if it cannot read the
+   * connection's metadata. It does not throw if the database refuses the mark.
    */
   void mark(Connection connection) throws SQLException {
     if (mark != null) {
