@@ -26,7 +26,7 @@ import org.outboxconnect.storeadmin.StoreUrl;
  * Reads a server's URL, user and password from the configuration. Each key is read by one call of a
  * {@link Section} method. The arguments of that call are the key's name, its syntax, and the
  * description that appears in the reference documentation. The error messages of this class never
- * quote a configured value.
+ * quote the password or the whole URL. They can quote the name of an unknown URL parameter.
  */
 final class AccessReader {
 

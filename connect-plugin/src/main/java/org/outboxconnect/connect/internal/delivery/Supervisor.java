@@ -47,7 +47,7 @@ final class Supervisor {
    * settings.
    *
    * @throws ConnectException if the previous task has found that a topic is missing, and this task
-   *     cannot hold that topic's events while it sends the events of other topics. The previous
+   *     cannot postpone that topic's events while it sends the events of other topics. The previous
    *     task could not throw this exception itself, because its thread was blocked in the send to
    *     that topic.
    */

@@ -99,12 +99,13 @@ record TaskEnd(
     // the topic.
     boolean isInChain = outside.worker().hasFatalChainError() || outside.worker().isSkipping();
     if (diagnosis.equals(Diagnosis.UNKNOWN) && !isInChain) {
-      // If the topic is missing or the producer may not write to it, the restarted task can hold
-      // that topic's events and send the others. To do so, the task must recognize the topic's
-      // events before the SMTs run, although an SMT could change an event's topic. A polling task
-      // (resends() is true) therefore recognizes the events only if there are no SMTs. A CDC task
-      // recognizes them even with SMTs, because it relies on a rule: if the connector parks events,
-      // no SMT may change an event's topic. The CDC task fails if an SMT breaks that rule.
+      // If the topic is missing or the producer may not write to it, the restarted task can
+      // postpone that topic's events and send the others. To do so, the task must know each event's
+      // topic before the SMTs run, and isRecognizable says whether it does. An SMT could change the
+      // topic, so a polling task (resends() is true) knows the topic only if there are no SMTs. A
+      // CDC task knows the topic even with SMTs, because it relies on a rule: if the connector
+      // parks events, no SMT may change an event's topic. The CDC task fails if an SMT breaks that
+      // rule.
       boolean isRecognizable = !source.resends() || connector.transforms().isEmpty();
       Optional<Observation> ofTopic = ofTopic(inspector.topic(record), isRecognizable);
       if (ofTopic.isPresent()) {

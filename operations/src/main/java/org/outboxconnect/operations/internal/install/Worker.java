@@ -37,11 +37,12 @@ record Worker(Context context, Relay relay) {
    * Has the worker validate a connector's settings, and refuses the command if the worker rejects
    * them.
    *
-   * <p>Our presets contain {@code producer.override.*} settings, which a worker can forbid. Before
-   * it refuses the command, this method therefore tries to do without these overrides. If the
-   * worker rejects only the override of {@code interceptor.classes}, the method removes that
-   * override. If the worker rejects other overrides of the preset, the method removes all of the
-   * preset's overrides.
+   * <p>The settings are based on a <i>preset</i>, which is a connector configuration that ships
+   * with Outbox Connect. A preset contains {@code producer.override.*} settings, which a worker can
+   * forbid. Before it refuses the command, this method therefore tries to do without these
+   * overrides. If the worker rejects only the override of {@code interceptor.classes}, the method
+   * removes that override. If the worker rejects other overrides of the preset, the method removes
+   * all of the preset's overrides.
    *
    * <p>After each removal, the method calls {@code adapt}, so that the caller can adjust the
    * settings that depend on the removed overrides. The worker then validates the settings again.

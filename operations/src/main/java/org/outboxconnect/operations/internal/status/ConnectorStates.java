@@ -54,9 +54,12 @@ final class ConnectorStates {
   }
 
   /**
-   * Returns the connectors that read the slot of a one-table setup, each with its state. The result
-   * includes connectors that only might read the slot, for example because a config provider
-   * supplies their slot name.
+   * Returns the connectors that read the slot of a one-table setup, each with its state. In a
+   * one-table setup, Debezium's connector reads a single outbox table, and the other tables and
+   * functions of Outbox Connect are not installed.
+   *
+   * <p>The result includes connectors that only might read the slot, for example because a config
+   * provider supplies their slot name.
    */
   List<String> of(OutboxSample outbox) {
     if (!context.hasConnect()) {

@@ -13,7 +13,7 @@ import org.outboxconnect.document.internal.StoredForm;
 
 /**
  * Creates, checks and drops the collection {@code inbox}. The inbox counts as installed if the
- * collection has our TTL index.
+ * collection has the TTL index that {@link #create} adds.
  */
 public record MongoInboxCollection(MongoDatabase database) implements Definition {
 
