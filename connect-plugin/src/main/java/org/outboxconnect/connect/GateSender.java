@@ -41,8 +41,9 @@ record GateSender(Delivery delivery, String table, boolean carriesBytes) impleme
     // Suppose that A and B are messages of one aggregate, and that A is refused because its topic
     // is unavailable. If this method checked the topic's state again for B, the topic could be
     // available by then, and B would reach Kafka before A. To prevent that, the method checks each
-    // topic only once per call. For the same reason, once it has refused a message, it also refuses
-    // the later messages of that aggregate.
+    // topic only once per call. Similarly, suppose that A is refused because its partition is
+    // unavailable. If B's topic has any unavailable partition, B is then refused too, even if B's
+    // own partition is available.
     Map<String, TopicAccess> topics = new HashMap<>();
     Map<String, Refusal> refusedAggregates = new HashMap<>();
     List<SourceRecord> records = new ArrayList<>(messages.size());

@@ -6,7 +6,10 @@ import java.time.Duration;
 import org.outboxconnect.monitor.status.Finding;
 import org.outboxconnect.monitor.verdict.Severity;
 
-/** Logs each alert and its resolution, whether or not a webhook gets it. Not thread-safe. */
+/**
+ * Logs each alert of severity WARNING or higher, and its resolution, whether or not a webhook gets
+ * the alert. Not thread-safe.
+ */
 final class AlertLog {
 
   private static final Logger LOG = System.getLogger(AlertLog.class.getName());

@@ -45,8 +45,9 @@ public interface PendingEvents {
     /** The event waits for another event, or for the relay. */
     QUEUED,
     /**
-     * The event was spilled, and waits for the CDC relay to read it. It cannot be corrected or
-     * discarded in this state.
+     * The command {@code outboxctl spill} has moved the event from the slot into a table, where the
+     * event waits for the CDC relay to read it. The event cannot be corrected or discarded in this
+     * state.
      */
     SPILLED
   }

@@ -20,8 +20,9 @@ final class Rows {
     /** The row's column {@code published_at} is set, which marks the event as published. */
     PUBLISHED,
     /**
-     * The row is a fallback row or a held event. The relay sends such an event from a table, so the
-     * replication slot's position does not show whether the event was delivered.
+     * The event waits in {@code outbox_held}, or has stayed in the outbox table because the
+     * replication slot cannot deliver it. The relay sends such an event from its table, so the
+     * slot's position does not show whether the event was delivered.
      */
     WAITING,
     PARKED,

@@ -226,8 +226,9 @@ final class OutboxSetup {
   }
 
   /**
-   * Adds the adoption to the plan. If possible, this method first rehearses the adoption in a
-   * transaction that it rolls back. If the database refuses the adoption, the command thus fails
+   * Adds the adoption to the plan. An adoption makes a trigger forward the inserts of an
+   * application's own table to the outbox. If possible, this method first rehearses the adoption in
+   * a transaction that it rolls back. If the database refuses the adoption, the command thus fails
    * before any step of the plan has run. The rehearsal is skipped if the plan is only printed as a
    * script.
    */
@@ -283,8 +284,9 @@ final class OutboxSetup {
   }
 
   /**
-   * Plans to record a possible gap for an outbox that needs recovery. The step is planned only if
-   * the installed schema is older than migration V5.
+   * Plans to record a possible gap for an outbox that needs recovery. A <i>possible gap</i> is a
+   * warning that some events may never reach Kafka. The step is planned only if the installed
+   * schema is older than migration V5.
    *
    * <p>Such a schema does not record that the outbox has had a slot. After the upgrade, a second
    * run of {@code install} would therefore mistake the outbox for a new one, and create a new slot.

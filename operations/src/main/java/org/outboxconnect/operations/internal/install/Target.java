@@ -112,8 +112,9 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
   }
 
   /**
-   * Whether the outbox table contains only unpublished fallback rows. Such rows were written while
-   * no relay existed, so they do not indicate that a polling relay reads the table.
+   * Whether the outbox table contains only unpublished fallback rows. A fallback row is an event
+   * that a write function has left in the table because no slot could deliver it. Such rows do not
+   * indicate that a polling relay reads the table.
    */
   private static boolean isFirstInstallation(PostgresDatabase database, Outbox outbox)
       throws SQLException {

@@ -33,9 +33,13 @@ import org.outboxconnect.smt.internal.row.OutboxTables;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
 /**
- * Decides whether an event can be sent now, or has to be parked or held. It checks the event's
- * topic, and applies the validation rules of the SMT {@code OutboxGuard} inside the task, before
- * the event reaches that SMT.
+ * Decides whether an event can be sent now, or has to be held. To <i>hold</i> an event is to store
+ * it in a table, from which the relay sends it later, for example once its topic is available. An
+ * invalid event is <i>parked</i>, which means that it is held until an operator retries or discards
+ * it.
+ *
+ * <p>This class checks the event's topic. It also applies the validation rules of the SMT {@code
+ * OutboxGuard} inside the task, before the event reaches that SMT.
  */
 public final class Triage {
 

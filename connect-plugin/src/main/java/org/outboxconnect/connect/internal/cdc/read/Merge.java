@@ -18,8 +18,9 @@ import org.outboxconnect.connect.internal.cdc.store.Probes;
 import org.outboxconnect.connect.internal.delivery.Receipt;
 
 /**
- * Turns the slot's changes and the fallback rows into one ordered sequence of records. An instance
- * lasts for one {@code Session}, which is one connection to the slot.
+ * Turns the slot's changes and the fallback rows into one ordered sequence of records. A
+ * <i>fallback row</i> is an event that stays in the outbox table because the slot cannot deliver
+ * it. An instance lasts for one {@code Session}, which is one connection to the slot.
  *
  * <p>A fallback row is read from the outbox table instead of the slot, but has to reach Kafka
  * before the later events of its aggregate. A change from the slot therefore waits until the
@@ -97,7 +98,8 @@ public final class Merge {
    * Passes a {@link Receipt} to the stream of changes. A receipt shows whether Kafka has
    * acknowledged a batch of records and the events before that batch. Before you call this method,
    * every record that {@link #next} has returned must either be covered by the receipt or be stored
-   * as a held event.
+   * as a held event. A <i>held event</i> is an event that the relay keeps in a table in order to
+   * send it later.
    *
    * <p>The stream assumes that a receipt applies to all changes of the stream's last poll. However,
    * {@link #next} may have returned only some of those changes so far. While the others are still

@@ -22,8 +22,8 @@ import org.outboxconnect.connect.internal.delivery.policy.Verdict.Action;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
 /**
- * Decides whether a task retries an event, holds a topic's events, parks an event or restarts. No
- * other class makes these decisions.
+ * Decides whether a task retries an event, holds a topic's events, parks an event or restarts. To
+ * <i>hold</i> a topic's events is to postpone them while the events of other topics are sent.
  *
  * <p>A task's <i>successor</i> is the task that replaces it after a restart. To <i>probe</i> an
  * event is to try it on a copy of the SMTs and converters, without sending it. This is unrelated to

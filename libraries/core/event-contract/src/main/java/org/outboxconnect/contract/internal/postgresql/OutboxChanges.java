@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * Decides which changes of a slot can be events. The connector and {@code outboxctl spill} both use
- * this class, because they must agree. If a spill dropped a change that the connector considers an
- * event, the connector could never deliver that event.
+ * Decides which changes of a slot can be events. Both the connector and {@code outboxctl spill} use
+ * this class. That command moves the events of a stalled slot into a table. If the command dropped
+ * a change that the connector considers an event, the connector could never deliver that event.
  */
 public final class OutboxChanges {
 
@@ -74,7 +74,10 @@ public final class OutboxChanges {
             publication);
   }
 
-  /** Whether a row of an outbox is the connector's own probe, which is never published. */
+  /**
+   * Whether a row of an outbox is a <i>probe</i>. A probe is a test row with which the connector
+   * checks that inserts arrive through its slot. It is never published.
+   */
   public static boolean isProbe(@Nullable Object aggregateType, @Nullable Object eventType) {
     return "org.outboxconnect.Probe".equals(eventType) && "outbox-probe".equals(aggregateType);
   }

@@ -14,7 +14,9 @@ import org.outboxconnect.storeadmin.PendingEvents;
 
 /**
  * The parked events of an outbox in PostgreSQL. The polling relay records them in a table beside
- * the outbox, and the CDC relay stores them in {@code outbox_held}.
+ * the outbox, and the CDC relay stores them in {@code outbox_held}. The CDC relay also uses {@code
+ * outbox_held} for <i>held</i> events, which wait behind a parked event or for their topic to
+ * become available.
  */
 record PostgresParkedEvents(PostgresClient database, String outbox) implements ParkedEvents {
 
@@ -125,7 +127,8 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
 
   /**
    * Finds an event in {@code outbox_held} or, if it is not there, in the outbox table. {@code
-   * outbox_held} is searched first, because a transient event has no row in the outbox table.
+   * outbox_held} is searched first, because an event need not have a row in the outbox table. In
+   * the write mode {@code TRANSIENT}, for example, the row is deleted right after its insert.
    */
   private <T> Optional<T> find(
       String id, String ofHeld, String ofRow, Queries.RowMapper<T> mapper) {

@@ -10,8 +10,8 @@ import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 
 /**
  * Parses the messages of pgoutput, protocol version 1, for the connector and for {@code outboxctl
- * spill}. A spill stores messages that the connector reads later, so both programs must interpret
- * the messages in the same way.
+ * spill}. That command moves messages from a slot into a table, from which the connector reads them
+ * later. Both programs must therefore interpret the messages in the same way.
  */
 public final class PgOutput {
 
@@ -80,8 +80,8 @@ public final class PgOutput {
   public record Ignored() implements Message {}
 
   /**
-   * Thrown if the server sends a kind of message or value that this version of the protocol does
-   * not define.
+   * Thrown if the server sends an unknown kind of message, or a column value that is neither text
+   * nor NULL.
    */
   public static final class UnexpectedMessageException extends IllegalArgumentException {
     private static final long serialVersionUID = 1;
