@@ -14,9 +14,9 @@ import picocli.CommandLine.ParentCommand;
 
 /**
  * A command that only polls, and so can safely run while another instance of the monitor is
- * running. The command does not run the canary, restart Kafka Connect tasks or send alerts. Nor
- * does it write to the history directory, in which the monitor keeps its past measurements of the
- * WAL.
+ * running. The command does not restart Kafka Connect tasks or send alerts. It does not run the
+ * canary, which measures a connector's delay and can write a test message to the WAL. Nor does it
+ * write to the history directory, in which the monitor keeps its past measurements of the WAL.
  */
 abstract class PollCommand implements Callable<Integer> {
 

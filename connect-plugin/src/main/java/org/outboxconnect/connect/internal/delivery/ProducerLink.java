@@ -34,8 +34,9 @@ public final class ProducerLink implements AutoCloseable {
     private Claim() {}
 
     /**
-     * Returns the producer's link. The result is null until the task starts. It stays null if the
-     * producer has no {@code OutboxInterceptor}.
+     * Returns the producer's link. The result is null until Connect has created the producer, which
+     * it does before it starts the task. The result stays null if the producer has no {@code
+     * OutboxInterceptor}.
      */
     @Nullable ProducerLink link() {
       return link;

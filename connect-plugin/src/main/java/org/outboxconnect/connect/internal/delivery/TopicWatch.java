@@ -94,8 +94,9 @@ public final class TopicWatch implements ExistingTopics.Source {
   /**
    * Creates the watch, without connecting yet.
    *
-   * @param onChange a callback that receives the name of each topic whose settings or access have
-   *     changed
+   * @param onChange a callback that receives the name of a topic that Kafka has earlier reported as
+   *     existing. It is called if the topic's settings have changed, or if the topic is now missing
+   *     or cannot be accessed
    */
   TopicWatch(
       ConnectorModel connector,
@@ -137,7 +138,8 @@ public final class TopicWatch implements ExistingTopics.Source {
 
   /**
    * Returns how many times a topic or a partition has recovered from being denied, missing or
-   * unavailable. When this number changes, the task checks whether it can send its held events.
+   * unavailable. When this number changes, the task checks whether it can send its <i>held</i>
+   * events, which it has stored in a table in order to send them later.
    */
   public long returns() {
     return returns.get();
@@ -282,9 +284,9 @@ public final class TopicWatch implements ExistingTopics.Source {
   TopicFacts ask(String topic) {
     if (known.size() >= MAX_TOPICS) {
       known.clear();
-      // refresh() does not ask about the cleared topics, so it would miss their recovery.
-      // So report a recovery now; see returns(). The task then checks its held events, and thereby
-      // asks about their topics again.
+      // Count a recovery although none has happened (see returns()). The task then checks its held
+      // events, and thereby asks about their topics again. Without this step, a real recovery would
+      // go unnoticed, because refresh() does not ask about the cleared topics.
       returns.incrementAndGet();
     }
     known.putIfAbsent(topic, unknown());

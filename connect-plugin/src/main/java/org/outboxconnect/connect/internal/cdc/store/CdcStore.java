@@ -39,7 +39,9 @@ public interface CdcStore extends AutoCloseable {
   /**
    * Writes a heartbeat row, which the relay later reads from the slot. This method also stores
    * {@code acknowledgedMicros} in the database. Writers read that time to learn whether the relay
-   * is behind. If the time lies too far in the past, they store safety copies of their events.
+   * is behind. If the time lies too far in the past, they store safety copies of their events. A
+   * <i>safety copy</i> is a row in a separate table, from which an event can be restored if the
+   * slot is lost.
    *
    * @param acknowledgedMicros the time up to which Kafka has acknowledged every record, in
    *     microseconds since 1970. It is the commit time of the newest heartbeat that has no
@@ -50,7 +52,9 @@ public interface CdcStore extends AutoCloseable {
   /** What may remain to be done with the safety copies that writers have stored for the slot. */
   enum CopiesLeft {
     /**
-     * The slot has lost the events of some copies, so those copies have to become fallback rows.
+     * The slot has lost the events of some copies, so those copies have to be restored as fallback
+     * rows. A <i>fallback row</i> is an event that the relay reads from the outbox table instead of
+     * the slot.
      */
     TO_RESTORE,
     /** The slot has advanced past the events of some copies, so those copies can be deleted. */
@@ -74,7 +78,8 @@ public interface CdcStore extends AutoCloseable {
 
   /**
    * Returns access to the held events of an installation, and makes the given session the only one
-   * that may add to those events. An installation is a schema in which the outbox migrations ran.
+   * that may add to those events. A <i>held event</i> is an event that the relay keeps in a table
+   * in order to send it later. An installation is a schema in which the outbox migrations ran.
    */
   HeldStore takeHeld(String installation, String session) throws SQLException;
 

@@ -86,8 +86,10 @@ final class ServerProbes {
   }
 
   /**
-   * Reads the size of the safety copies from the statistics of the last vacuum or analyze. It does
-   * not measure the table's files, because that would wait for a lock on the table.
+   * Reads the size of the table {@code outbox_copies}, which holds the copies from which events can
+   * be restored if a slot is lost. The size comes from the statistics of the last vacuum or
+   * analyze. This method does not measure the table's files, because that would wait for a lock on
+   * the table.
    */
   static long copiesBytes(Session session) throws SQLException {
     return session.one(
@@ -217,9 +219,12 @@ final class ServerProbes {
   }
 
   /**
-   * Writes a transactional logical decoding message, and returns the message's LSN. The canary uses
-   * this method if it is configured to write a message instead of noting the end of the WAL. Even a
+   * Writes a transactional logical decoding message, and returns the message's LSN. Even a
    * read-only session may write such a message.
+   *
+   * <p>This method is for the <i>canary</i>, the monitor's test of how long a connector takes to
+   * confirm an LSN. By default, that LSN is the current end of the WAL. The canary can be
+   * configured to write a message instead, and to use that message's LSN.
    *
    * <p>The canary waits until the connector has confirmed the returned LSN. That LSN has to be the
    * message's, and not that of the commit that follows the message. A connector that has processed

@@ -6,7 +6,7 @@ public enum OutboxMode {
   TRANSIENT,
   /** Rows stay in the table, and a slot relays them. */
   RETAINED,
-  /** Events are WAL messages; there are no rows. */
+  /** Events are logical decoding messages; there are no rows. */
   WAL_MESSAGE,
   /** Rows stay in the table, and a polling relay marks them as published. There is no slot. */
   POLLING,

@@ -37,8 +37,11 @@ public final class Marker implements AutoCloseable {
 
   /**
    * The divisor for the session's share of the marking. When events are marked in the background,
-   * the session still marks {@code 1 / SESSION_SHARE} of them itself. That share is small because
-   * the session also has to read the events. Both connections are then equally busy.
+   * the session marks {@code 1 / SESSION_SHARE} of them itself. That share is small because the
+   * session also has to read the events. Both connections are then equally busy.
+   *
+   * <p>The session takes no share if the second connection is not open yet, or if that connection
+   * already marks events in parallel by itself.
    */
   private static final int SESSION_SHARE = 5;
 

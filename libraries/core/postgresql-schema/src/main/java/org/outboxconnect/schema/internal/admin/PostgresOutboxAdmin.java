@@ -31,8 +31,9 @@ final class PostgresOutboxAdmin extends PostgresInstallable implements OutboxAdm
   }
 
   /**
-   * Counts the unpublished rows. Under CDC, the count also includes {@code RETAINED} rows that have
-   * already been delivered, until housekeeping sets their {@code published_at}.
+   * Counts the unpublished rows. Under CDC, the count can include rows that have already been
+   * delivered. In the write mode {@code RETAINED}, such a row stays in the table, and counts as
+   * unpublished until housekeeping sets its {@code published_at}.
    */
   @Override
   public long undelivered() {
