@@ -17,8 +17,9 @@ import org.outboxconnect.relay.store.StoreException;
  * not poll the task, which happens when the task is paused or its producer is blocked.
  *
  * <p>If marking fails, this class only remembers the failure. The task's next poll rethrows the
- * failure and closes the database session. The session must not be closed earlier, because the task
- * owns its buckets only while the session is open. Another task could otherwise take over the
+ * failure and closes the database session. The session must not be closed earlier. The polling
+ * tasks divide the aggregates among themselves in groups, called buckets, and a task owns its
+ * buckets only while its session is open. After an early close, another task could take over the
  * buckets while Connect is still sending their records.
  *
  * <p>After {@link #start}, callers must synchronize on the {@code taskLock} that was given to the

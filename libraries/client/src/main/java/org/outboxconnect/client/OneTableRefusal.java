@@ -7,8 +7,9 @@ import org.outboxconnect.client.internal.jdbc.OneTableSql;
 import org.outboxconnect.client.internal.jdbc.TableName;
 
 /**
- * Turns a failed write into an exception whose advice fits the one-table setup. The advice for a
- * full installation would not fit, because the one-table setup has no migrations or group roles.
+ * Turns a failed write into an exception whose advice fits the one-table setup. That setup consists
+ * of only an outbox table, a publication and a slot. The advice for a full installation would not
+ * fit, because the one-table setup has no migrations or group roles.
  */
 final class OneTableRefusal {
 

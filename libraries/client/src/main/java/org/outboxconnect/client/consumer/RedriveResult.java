@@ -1,8 +1,9 @@
 package org.outboxconnect.client.consumer;
 
 /**
- * What a redrive has done. The table {@code inbox_parked} has a row for each dead letter. The
- * redrive deletes the row of each record that it applies or finds to be a duplicate.
+ * The result of a redrive, which passes a consumer's dead letters to its handler again. The table
+ * {@code inbox_parked} has a row for each dead letter. The redrive deletes the row of each record
+ * that it applies or finds to be a duplicate.
  *
  * @param applied the number of records that this redrive has applied
  * @param duplicates the number of records that a consumer instance or a redrive had already applied

@@ -118,7 +118,8 @@ public final class MonitorView {
 
   /**
    * Returns the monitor's findings about the given outboxes, their slots and their server. It
-   * leaves out the findings that the command has already reported itself.
+   * includes only warnings and critical findings, and leaves out those that the command has already
+   * reported itself.
    *
    * @param tables the names of those outboxes
    * @param reported the command's own findings

@@ -45,8 +45,9 @@ public final class StatusCommand extends Subcommand {
 
   /**
    * Tells whether this role may call {@code outbox_copies_since}, which returns the time since
-   * which writers have been storing safety copies. Schema versions before V21 have neither copies
-   * nor that function.
+   * which writers have been storing safety copies. A safety copy is a copy of an event in a table,
+   * from which the event can be restored if its slot is lost. Schema versions before V21 have
+   * neither copies nor that function.
    */
   private static final String MAY_SEE_COPIES =
       "SELECT has_function_privilege(to_regprocedure('outbox_copies_since(regclass)'), 'EXECUTE')";

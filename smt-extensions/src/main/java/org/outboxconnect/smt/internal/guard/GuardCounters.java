@@ -55,7 +55,7 @@ public final class GuardCounters {
     all.showIn(metrics);
   }
 
-  /** The filter that recognizes and counts probes. */
+  /** The filter that recognizes and counts probes, which are the CDC relay's test rows. */
   public ProbeFilter probes() {
     return probes;
   }

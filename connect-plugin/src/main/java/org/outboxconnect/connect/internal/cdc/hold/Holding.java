@@ -96,8 +96,9 @@ public final class Holding {
    *
    * <p>The first of these records has to be held, but storing an event while another is in flight
    * can leave the table in the wrong order after a crash. Redelivery by the slot normally corrects
-   * that order, as the class comment shows. The slot does not redeliver a fallback row, so the
-   * sorter waits if either of the two events may be a fallback row.
+   * that order, as the class comment shows. That correction does not work for a <i>fallback
+   * row</i>, which is an event that was left in the outbox table because no slot could deliver it.
+   * The sorter therefore waits if the event to store or the event in flight may be a fallback row.
    */
   private record AwaitingAcknowledgments(List<SourceRecord> unsorted) implements State {}
 

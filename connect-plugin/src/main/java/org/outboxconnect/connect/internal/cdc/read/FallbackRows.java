@@ -24,8 +24,9 @@ import org.outboxconnect.connect.internal.cdc.store.Moment;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * Merges fallback rows into the stream of changes. Each fallback row has a flag, which is its entry
- * in {@code outbox_fallback}.
+ * Merges fallback rows into the stream of changes. A <i>fallback row</i> is an event that was left
+ * in the outbox table because no slot could deliver it. Each fallback row has a <i>flag</i>, which
+ * is its entry in {@code outbox_fallback}.
  *
  * <p>A fallback row is <i>due</i> before a change if the row was written before that change. The
  * row has to be sent first, so that the events of its aggregate stay in order.
@@ -188,8 +189,8 @@ public final class FallbackRows {
   }
 
   /**
-   * Deletes the fallback rows that Kafka has acknowledged or that have been stored as held events,
-   * and returns their number.
+   * Deletes the fallback rows that Kafka has acknowledged or that have been stored in the table
+   * {@code outbox_held} for later delivery, and returns their number.
    */
   public int deleteDelivered(SentFlags sentFlags) throws SQLException {
     List<Flag> flags = sentFlags.takeDeletable();

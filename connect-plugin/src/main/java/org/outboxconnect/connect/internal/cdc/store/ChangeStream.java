@@ -44,8 +44,8 @@ public interface ChangeStream extends AutoCloseable {
   /**
    * Gives the stream the {@link Receipt} for the last poll. The receipt shows whether Kafka has
    * acknowledged the records that were created from that poll's changes. It does not cover the
-   * changes that the relay has dropped, or has stored as held events. Call this method before the
-   * next poll.
+   * changes that the relay has dropped, or has stored in the table {@code outbox_held} instead of
+   * sending them. Call this method before the next poll.
    */
   default void sent(Receipt receipt) {}
 

@@ -12,7 +12,8 @@ import org.outboxconnect.monitor.verdict.Thresholds;
  * @param pollInterval time between two polls
  * @param servers the status of each configured server, in the order of the configuration
  * @param connectors the status of each configured connector, in the order of the configuration
- * @param canaries the status of the canary of each slot that has one
+ * @param canaries the status of each slot's canary, for the slots that have one. A canary measures
+ *     how long the relay takes to confirm a WAL position
  * @param thresholds the thresholds that the findings are based on
  */
 public record MonitorStatus(

@@ -26,6 +26,10 @@ import org.slf4j.LoggerFactory;
  * Runs the embedded relay on its own thread, until it is closed. An {@link Engine} does the polling
  * for as long as one database session ({@link StoreSession}) lasts. When that session ends, for
  * example after a failure, this loop opens a new session with a new engine.
+ *
+ * <p>Several relays can share an outbox. They divide its aggregates among themselves in groups,
+ * called <i>buckets</i>. A bucket is owned by at most one session, and becomes free when that
+ * session ends.
  */
 public final class RelayLoop implements AutoCloseable {
 

@@ -231,8 +231,9 @@ public class RelaySettings extends AbstractConfig {
   }
 
   /**
-   * Whether one relay should own all buckets. This applies only to a host that normally divides the
-   * buckets among the running relays.
+   * Whether one relay should own all buckets. A bucket is a group of aggregates whose events one
+   * relay publishes. This method applies only to a host that normally divides the buckets among the
+   * running relays.
    *
    * @param keepsOrder whether the store keeps the order of events across aggregates when one relay
    *     owns all buckets. If false, the store keeps only the order within each aggregate

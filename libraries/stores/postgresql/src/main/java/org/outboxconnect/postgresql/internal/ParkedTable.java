@@ -57,8 +57,9 @@ final class ParkedTable {
 
   /**
    * Loads the entries of the parked events that belong to these buckets and are still unpublished.
-   * The query looks up each event by its primary key. {@code OFFSET 0} keeps the planner from
-   * reading all unpublished rows instead.
+   * A bucket is a group of aggregates whose events one relay publishes. The query looks up each
+   * event by its primary key. {@code OFFSET 0} keeps the planner from reading all unpublished rows
+   * instead.
    */
   List<Parked> load(Set<Integer> buckets) throws SQLException {
     return Queries.query(

@@ -20,7 +20,7 @@ import org.outboxconnect.storeadmin.StoreAdminException;
 
 /**
  * Reads an outbox's row of the view {@code outbox_status}. It works with any version of the outbox
- * schema. The privileges of the monitor's role are enough.
+ * schema from V7 on, which introduced that view. The privileges of the monitor's role are enough.
  */
 public record PostgresStatus(PostgresClient database, String table) {
 
@@ -80,7 +80,8 @@ public record PostgresStatus(PostgresClient database, String table) {
 
   /**
    * How old the fallback rows of an outbox with a CDC relay may get before they are reported as a
-   * finding. Younger rows are not reported, because a running connector sends them by itself.
+   * finding. A fallback row is an event that was left in the outbox table because no slot could
+   * deliver it. Younger rows are not reported, because a running connector sends them by itself.
    */
   private static final int MAX_FALLBACK_SECONDS = 180;
 
