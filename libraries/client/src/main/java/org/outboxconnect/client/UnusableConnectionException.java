@@ -5,9 +5,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The connection cannot perform a transactional write: it is closed, read-only or in auto-commit
- * mode. Nothing was written. If this exception has a cause, the server reported the problem, and
- * the transaction is aborted. If it has no cause, nothing was sent to the server, and the
- * connection is unchanged.
+ * mode, or is still streaming the result of a MySQL query. Nothing was written. If this exception
+ * has a cause, the server reported the problem, and the transaction must not be continued. If it
+ * has no cause, nothing was sent to the server, and the connection is unchanged.
  */
 public final class UnusableConnectionException extends OutboxException {
 

@@ -86,9 +86,9 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
   }
 
   /**
-   * Whether the request is repeated until it is answered. Tasks of release 0.7.0 send no answers,
-   * and the successor of such a task probably runs the same release. A request from a task of that
-   * release would thus probably never be answered, so the result is false for such a request.
+   * Whether the request is repeated until it is answered. The result is false for a request from a
+   * task of release 0.7.0. Such a request would probably never be answered, because tasks of that
+   * release send no answers, and the successor probably runs the same release.
    */
   boolean stands() {
     return topics.endsWith(STANDS);

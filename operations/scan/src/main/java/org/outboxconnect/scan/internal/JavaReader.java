@@ -48,7 +48,7 @@ final class JavaReader {
               .setAttributeComments(false));
 
   /**
-   * Adds the methods of a file to {@code program}. Returns false if the file has a syntax error.
+   * Adds the methods of a file to {@code program}. Returns false if the file cannot be parsed.
    */
   boolean read(String path, String text, Program program) {
     ParseResult<CompilationUnit> result = parser.parse(text);

@@ -20,8 +20,9 @@ import org.outboxconnect.operations.internal.server.Sql;
  * <p>The slot has <em>seen</em> a row if the row's insert is in the WAL that the slot decodes. That
  * is the case for a row that was written after the slot was created. The event of a seen row is
  * either delivered or still in the slot. This class therefore ignores the seen rows, and counts
- * their undelivered events by reading the slot. Fallback rows are the exception. The slot does not
- * deliver them, so they are counted even if the slot has seen them.
+ * their undelivered events by reading the slot. The exception is a <em>fallback row</em>, which is
+ * an event that was left in the outbox table because no slot could deliver it. Such a row is
+ * counted even if the slot has seen it.
  */
 final class Undelivered {
 
@@ -82,9 +83,9 @@ final class Undelivered {
   }
 
   /**
-   * Counts the held events and the unpublished rows. It leaves out the rows that a slot has seen,
-   * unless they are fallback rows. To recognize the seen rows, it uses the {@link #SEEN} condition
-   * from the last call of {@link #count}.
+   * Counts the events in {@code outbox_held} and the unpublished rows. It leaves out the rows that
+   * a slot has seen, unless they are fallback rows. To recognize the seen rows, it uses the {@link
+   * #SEEN} condition from the last call of {@link #count}.
    */
   long rows() throws SQLException {
     // outboxctl spill moves heartbeat rows into outbox_held along with the events. Heartbeats are

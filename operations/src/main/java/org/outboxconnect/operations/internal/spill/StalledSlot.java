@@ -15,7 +15,8 @@ import org.postgresql.PGConnection;
 import org.postgresql.replication.PGReplicationStream;
 
 /**
- * Represents a slot that may be stalled, for the command {@code outboxctl spill}. This class
+ * Represents a slot that may be stalled, for the command {@code outboxctl spill}. That command
+ * moves a stalled slot's events into a table, so that PostgreSQL can remove their WAL. This class
  * watches whether the slot advances, takes it over from the connector that reads it, and releases
  * its WAL.
  *

@@ -14,9 +14,12 @@ import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
 /**
  * Creates change events in Debezium's format for events that Debezium has not read. Such an event
- * comes either from a fallback row or from the direct reader, which decodes the WAL without
- * Debezium. The change events contain only the fields that the SMTs read. That is enough for the
- * SMTs to produce the same bytes as from Debezium's own change events.
+ * comes from one of two sources. One is the direct reader, which decodes the WAL without Debezium.
+ * The other is a fallback row, which is an event that was left in the outbox table because no slot
+ * could deliver it.
+ *
+ * <p>The change events contain only the fields that the SMTs read. That is enough for the SMTs to
+ * produce the same bytes as from Debezium's own change events.
  */
 public final class ChangeEvents {
 

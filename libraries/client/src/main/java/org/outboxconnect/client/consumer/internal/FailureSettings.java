@@ -11,8 +11,8 @@ import org.outboxconnect.client.internal.Redacted;
  * How a consumer treats handlers that fail or hang.
  *
  * @param timeout how long one call of the handler may run; null if there is no limit
- * @param redriveInterval how often the consumer redrives its dead letters by itself; null if they
- *     are redriven only on request
+ * @param redriveInterval how often the consumer redrives its dead letters by itself, which means
+ *     that it passes them to the handler again; null if they are redriven only on request
  */
 public record FailureSettings(
     FailurePolicy policy,

@@ -15,7 +15,7 @@ public interface LagSource {
    * minutes.
    *
    * @param confirmed the slot's confirmed LSN
-   * @param head the server's end of WAL
+   * @param head the server's end of WAL; on a standby, the last replayed LSN
    * @param now the time by the monitor's clock
    * @return zero if the slot has confirmed all WAL; empty if the monitor has not yet recorded where
    *     the server's WAL ended at any earlier time

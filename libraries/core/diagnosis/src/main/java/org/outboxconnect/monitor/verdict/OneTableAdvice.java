@@ -6,8 +6,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Adapts the advice of a finding to the one-table setup, by replacing the recommended actions that
- * need the full installation. The one-table setup has no SQL functions, fallback rows or safety
- * copies, and {@code outboxctl} cannot repair it.
+ * need the full installation. The one-table setup consists of only an outbox table, a publication
+ * and a slot, and {@code outboxctl} cannot repair it. It lacks the SQL functions with which the
+ * full installation protects events against the loss of a slot.
  *
  * @param commands the formatter for the commands that the advice recommends. It fills in the slot's
  *     connector

@@ -9,8 +9,8 @@ import java.util.function.LongSupplier;
  * expire before they are transmitted, and would be sent again.
  *
  * <p>The acknowledged bytes are counted in periods of 4 seconds. The limit is the sum of the
- * previous period and the current, unfinished period, so it covers the last 4 to 8 seconds. Not
- * thread-safe.
+ * previous period and the current, unfinished period, so it covers the last 4 to 8 seconds.
+ * However, the limit always stays between {@code MIN_BYTES} and {@code MAX_BYTES}. Not thread-safe.
  */
 final class SendWindow {
 

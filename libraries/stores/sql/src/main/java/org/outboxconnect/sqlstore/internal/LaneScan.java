@@ -16,8 +16,9 @@ import org.outboxconnect.sql.internal.Table;
 
 /**
  * Chooses the next events in an outbox that has {@link Lanes}. A lane is a value of the indexed
- * column {@code lane}. Each bucket has two lanes: one for its <i>held</i> events, which have to
- * wait, and one for its other unpublished events.
+ * column {@code lane}. A bucket is a group of aggregates whose events one relay publishes. Each
+ * bucket has two lanes: one for its <i>held</i> events, which have to wait, and one for its other
+ * unpublished events.
  *
  * <p>A row's <i>position</i> is the number that the database assigns to it on insert. The
  * <i>cursor</i> is the position up to which earlier scans have read. A <i>window</i> is a range of

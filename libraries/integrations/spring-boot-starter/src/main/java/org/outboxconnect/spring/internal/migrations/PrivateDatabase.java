@@ -54,7 +54,8 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
    * the application may have JDBC settings, for example for Flyway. This method prefers the R2DBC
    * settings, because they are certain to have the application's search path. It also prefers the
    * login role of the R2DBC settings, so that this role owns the objects that the migrations
-   * create.
+   * create. If the property {@code outbox.jdbc-url} is set, it takes precedence over the URLs of
+   * both kinds of settings.
    */
   public static Optional<PrivateDatabase> of(ApplicationContext context) {
     // Check for both classes. R2DBC can be present without OptionsCapableConnectionFactory, because
