@@ -2,9 +2,10 @@ package org.outboxconnect.client;
 
 /**
  * How {@link OutboxWriter} writes an event. In each mode the event is published if, and only if,
- * the caller's transaction commits. Each call of the writer takes one round trip to the database.
- * The remarks below about slots and housekeeping apply only to the full installation, not to a
- * writer that is built with {@link OutboxWriter.Builder#oneTable}.
+ * the caller's transaction commits. Each call of the writer takes one round trip to the database,
+ * and one more if the writer locks aggregates. The remarks below about slots and housekeeping apply
+ * only to the full installation, not to a writer that is built with {@link
+ * OutboxWriter.Builder#oneTable}.
  */
 public enum OutboxMode {
 

@@ -16,8 +16,8 @@ import org.outboxconnect.operations.internal.server.Tables;
 import org.outboxconnect.schema.internal.WidePublications;
 
 /**
- * Checks how our tables affect the backups, the other slots and the other connectors of their
- * database.
+ * Checks how the tables of Outbox Connect ("our tables") affect the backups, the other slots and
+ * the other connectors of their database.
  */
 final class NeighbourChecks {
 

@@ -62,9 +62,10 @@ final class StatusReport {
   record ConsumerRow(String consumer, long deadLetters, Instant oldest, boolean estimated) {}
 
   /**
-   * An outbox whose writers are storing safety copies. Such a row is only information, and does not
-   * count as a finding. Copies can mean that the relay is behind, but the relay's delay is already
-   * reported as a separate finding.
+   * An outbox whose writers are storing safety copies. A safety copy stores an event in a table, so
+   * that the event survives the loss of the slot. This row of the report is only information, and
+   * does not count as a finding. Copies can mean that the relay is behind, but the relay's delay is
+   * already reported as a separate finding.
    */
   record CopiesRow(String outbox, Instant safetyCopiesSince) {}
 
@@ -188,7 +189,10 @@ final class StatusReport {
         .forEach(advice::add);
   }
 
-  /** Adds an outbox of the one-table setup, which only the monitor's rules can diagnose. */
+  /**
+   * Adds an outbox of the one-table setup, which is a plain table that Debezium's own connector
+   * reads. Only the monitor's rules can diagnose such an outbox.
+   */
   void addOneTable(String name, List<String> connectors) {
     outboxes.add(new OutboxRow(name, "one_table", connectors, List.of(), null, 0, 0, 0, null));
   }

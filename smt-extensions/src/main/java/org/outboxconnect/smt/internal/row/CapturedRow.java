@@ -125,8 +125,8 @@ public final class CapturedRow implements OutboxRow {
   }
 
   /**
-   * Whether the ID is short and printable. A table without our constraints can have IDs of any
-   * length and content, which must not flood a log.
+   * Whether the ID is short and printable. A table that lacks the constraints of the standard
+   * outbox table can have IDs of any length and content, which must not flood a log.
    */
   private static boolean isLegible(String id) {
     return id.length() <= LONGEST_ID && id.chars().allMatch(c -> c > ' ' && c <= '~');

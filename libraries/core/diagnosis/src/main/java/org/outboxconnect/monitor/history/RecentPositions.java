@@ -6,7 +6,7 @@ import org.outboxconnect.monitor.sample.Lsn;
 
 /**
  * A ring buffer of the time and the server's WAL position at recent polls. At a poll interval of 15
- * seconds, the buffer covers four hours. It takes 16 kB of memory.
+ * seconds, the buffer covers four hours. It takes about 15 kB of memory.
  */
 final class RecentPositions {
 

@@ -134,7 +134,8 @@ record OutboxTable(String schema, String table) {
    *
    * <p>The second kind uses the write mode {@code TRANSIENT} or {@code WAL_MESSAGE}. These modes
    * normally leave no rows, and {@code outbox_write} sets {@code published_at} even on the row that
-   * it inserts and deletes at once. In such an outbox, only the fallback rows have a null.
+   * it inserts and deletes at once. In such an outbox, a null normally identifies a <i>fallback
+   * row</i>, which is an event that stays in the table because the slot cannot deliver it.
    *
    * @param status the outbox's row in {@code outbox_status}; null if no registry lists the outbox
    */

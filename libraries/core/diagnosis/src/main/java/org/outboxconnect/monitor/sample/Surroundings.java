@@ -16,7 +16,8 @@ import java.util.Map;
  * @param walDirectory the size of the server's WAL
  * @param lacksStandbys whether commits are blocked because too few synchronous standbys confirm
  *     them
- * @param copiesBytes the size of the safety copies in the polled database
+ * @param copiesBytes the size of the safety copies in the polled database. A safety copy stores an
+ *     event in a table, so that the event survives the loss of the slot
  */
 public record Surroundings(
     Reading<ServerIdentity> identity,

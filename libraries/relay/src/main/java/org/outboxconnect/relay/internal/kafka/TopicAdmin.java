@@ -112,8 +112,7 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
         create(new NewTopic(topic, Optional.of(1), Optional.empty()));
       }
       long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS);
-      // Wait until the topic is listed. The broker that answers may not know about a new topic
-      // until a
+      // Wait until the topic is listed. The broker that answers may learn of a new topic only a
       // short time after its creation.
       while (!names().contains(topic) && System.nanoTime() - deadline < 0) {
         TimeUnit.MILLISECONDS.sleep(100);

@@ -197,8 +197,8 @@ public final class ConsumerRun {
   }
 
   /**
-   * Asks the consumer to stop, and waits until it has stopped. It does not wait if it is called on
-   * one of the consumer's own threads.
+   * Asks the consumer to stop, and waits up to a minute until it has stopped. This method does not
+   * wait if it is called on one of the consumer's own threads.
    */
   public void close() {
     closing.request();

@@ -9,7 +9,8 @@ import org.outboxconnect.client.internal.SqlStates;
 
 /**
  * Reports that the application's message handler threw an exception, or that the handler's
- * transaction could not be committed.
+ * transaction could not be committed. It also reports a failure in the application's code that runs
+ * before the handler; see {@link Phase}.
  */
 final class HandlerFailure extends Exception {
 
