@@ -103,9 +103,9 @@ final class Checksums {
       return known;
     } else if (nameCharacters > MAX_NAME_CHARACTERS) {
       // The stored header names have exceeded their size limit, so store no further shape, and do
-      // not compare this row's headers. The limit also keeps the number of shapes within the range
-      // of a short. A shape normally contains at least the name eventType, which has 9 characters,
-      // so the limit is exceeded after at most 22,223 such shapes.
+      // not compare this row's headers. The limit normally also keeps the number of shapes within
+      // the range of a short. Most shapes contain at least the name eventType, which has 9
+      // characters, so the limit is exceeded after at most 22,223 such shapes.
       uncompared++;
       return UNCOMPARED;
     }

@@ -44,7 +44,7 @@ public final class Times {
         return read(option, value, midnight, ", midnight UTC");
       }
       // Also accept the form that psql prints: a space instead of the T, and an offset of whole
-      // hours.
+      // hours. An offset without a colon, such as +0100, is accepted too.
       String iso = value.toUpperCase(Locale.ROOT).replaceFirst(" ", "T").replace(" ", "");
       iso = iso.replaceFirst("([+-]\\d\\d)(\\d\\d)$", "$1:$2");
       return read(option, value, OffsetDateTime.parse(iso).toInstant(), "");

@@ -21,8 +21,8 @@ record WriterChecks(PostgresDatabase database, Report report) {
   /**
    * Calls the generator for an outbox, to test whether its write functions are outdated. The check
    * runs this query in a read-only transaction, where DDL fails. The generator runs DDL only for a
-   * function that would change. The query therefore fails if and only if a write function is
-   * outdated.
+   * function that would change. The query therefore fails with a read-only error only if a write
+   * function is outdated.
    */
   private static final String GENERATE =
       "SELECT outbox_generate_writers(entry) FROM outbox_registry AS entry WHERE outbox_table = ?::regclass AND outbox_is_outbox(outbox_table)";

@@ -16,7 +16,9 @@ import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
  * Sends those events of a {@link HeldTable} that no longer have to wait. That table, {@code
- * outbox_held}, stores the parked and held events of the CDC relay.
+ * outbox_held}, stores the parked and held events of the CDC relay. A <i>parked</i> event is one
+ * that the relay could not send. A <i>held</i> event waits behind a parked event, or for its topic
+ * to become available.
  *
  * <p>This class works in passes. A <i>pass</i> reads the table once, in order, one page of rows at
  * a time. A pass starts only when something has changed, for example when an operator has retried

@@ -15,7 +15,8 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
  * @param statistics PostgreSQL's statistics of the outbox table
  * @param waiting the rows of the outbox table that wait for the relay. The write modes {@code
  *     TRANSIENT} and {@code WAL_MESSAGE} normally leave no rows in the table, so in those modes the
- *     waiting rows are the fallback rows
+ *     waiting rows are the fallback rows: events that stayed in the table because no slot was
+ *     usable
  * @param status the outbox's last known row in the view {@code outbox_status}; null if the outbox
  *     has no row in that view
  */
@@ -27,8 +28,8 @@ public record OutboxSample(
     @Nullable RelayStatus status) {
 
   /**
-   * The value of {@code waiting} for a one-table setup. The monitor never reads the rows of that
-   * setup's table.
+   * The value of {@code waiting} for a <i>one-table setup</i>, in which the outbox is a plain table
+   * that Debezium's own connector reads. The monitor never reads the rows of that table.
    */
   public static final Reading<WaitingRows> ROWS_NOT_READ =
       Reading.unknown(Reading.Reason.NOT_APPLICABLE, "the one-table setup marks no rows");
@@ -88,9 +89,10 @@ public record OutboxSample(
    */
   public Optional<WaitingRows> kept() {
     return switch (watch.mode()) {
-      // Normally every row without published_at is a fallback row. However, the row of a held event
-      // that was written in mode RETAINED has no published_at either. So while events are held, use
-      // the count of fallback rows from outbox_status instead.
+      // Normally every row without published_at is a fallback row. However, the relay can hold an
+      // event back, for example behind a parked event. If a held event was written in mode
+      // RETAINED, its row has no published_at either. So while events are held, use the count of
+      // fallback rows from outbox_status instead.
       case TRANSIENT, WAL_MESSAGE ->
           status != null && status.holdsEvents() ? Optional.of(status.fallback()) : waiting.value();
       case RETAINED, CDC -> Optional.ofNullable(status).map(RelayStatus::fallback);

@@ -24,9 +24,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A polling relay's access to an SQL outbox. The relay owns its buckets through a {@link Lease},
- * which expires unless it is renewed. A session has one lease, and runs the relay's statements
- * while that lease lasts. It is not a database session, and keeps no connection of its own.
+ * A polling relay's access to an SQL outbox. The aggregates are divided into <i>buckets</i>, and a
+ * relay publishes only the events of the buckets that it owns. The relay owns its buckets through a
+ * {@link Lease}, which expires unless it is renewed. A session has one lease, and runs the relay's
+ * statements while that lease lasts. It is not a database session, and keeps no connection of its
+ * own.
  */
 final class SqlSession implements StoreSession {
 

@@ -18,7 +18,8 @@ import org.springframework.util.ReflectionUtils;
 /**
  * Reports {@link Idempotent} listeners that are unsafe, for example because their settings can
  * cause a record to be skipped before it has been applied. This class normally logs each problem.
- * With {@code outbox.strict}, it throws an exception instead. Thread-safe.
+ * With {@code outbox.strict}, it throws an exception instead. A listener whose annotation has
+ * {@code strict = false} only causes a warning. Thread-safe.
  */
 final class ListenerChecks {
   private final ListableBeanFactory beans;
@@ -58,7 +59,7 @@ final class ListenerChecks {
 
   /**
    * Reports the beans with {@link Idempotent} methods in a child application context, if that
-   * context does not load our Spring Boot starter itself. A child context does not inherit the
+   * context does not load the Outbox Connect starter itself. A child context does not inherit the
    * starter's bean post-processor from its parent, so the annotation has no effect on those beans.
    */
   void checkChild(ListableBeanFactory child) {

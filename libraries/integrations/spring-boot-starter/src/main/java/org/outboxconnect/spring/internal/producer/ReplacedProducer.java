@@ -93,9 +93,8 @@ final class ReplacedProducer implements RelayConnection {
       candidates.forEach(each -> logins.put(each.name(), each.security()));
       candidates.forEach(this::offer);
       // A producer that sends only to listed topics can work without a login, because its records
-      // go
-      // to the outbox instead of Kafka. The relay, however, does connect to Kafka. So if the chosen
-      // producer has no login, use the login from the spring.kafka properties.
+      // go to the outbox instead of Kafka. The relay, however, does connect to Kafka. So if the
+      // chosen producer has no login, use the login from the spring.kafka properties.
       Connection best = chosen;
       if (best != null && best.sharesBrokerWith(configured) && !configured.security().isEmpty()) {
         chosen = best.security().isEmpty() ? configured : best;
