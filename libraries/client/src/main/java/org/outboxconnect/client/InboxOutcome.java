@@ -7,8 +7,8 @@ public enum InboxOutcome {
   FIRST_TIME,
 
   /**
-   * This consumer has recorded the message before, and that inbox row was committed. Skip the
-   * message.
+   * This consumer has recorded the message before, either in a committed transaction or earlier in
+   * the current one. Skip the message.
    */
   DUPLICATE
 }

@@ -30,7 +30,8 @@ import org.slf4j.LoggerFactory;
  * <p>Silence does not prove that a task is down, because a task of release 0.7.0 never answers.
  * This class therefore also checks whether the database shows the silent tasks at work (see {@link
  * Presence}). The restart is repeated only while at least one silent task is <i>absent</i>, which
- * means that the task neither uses a slot nor owns a bucket.
+ * means that the task neither uses a slot nor owns a bucket. A bucket is a group of aggregates
+ * whose events one polling task publishes.
  *
  * <p>Pausing the connector also ends the repetitions, because Connect then stops the {@code
  * Connector} object.

@@ -170,8 +170,8 @@ final class ChangeFilter {
       return null;
     }
     // Convert the message to a row once, here. If it stayed a message, three later steps would each
-    // have to parse it: the decision whether to hold it (Triage), the task's send queue (SendGate),
-    // and the SMT OutboxMessage.
+    // have to parse it: the decision whether the event has to wait (Triage), the task's send queue
+    // (SendGate), and the SMT OutboxMessage.
     Optional<MessageRow> event = chainNeedsRawMessages ? Optional.empty() : message.get().row();
     if (event.isPresent()) {
       return new ConvertedMessage(changes.changeOf(record, message.get(), event.get()));

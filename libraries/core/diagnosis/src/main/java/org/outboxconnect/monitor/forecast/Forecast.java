@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
  * restricts how long the slot may be inactive; see {@link Headroom}.
  *
  * @param outageBudgetSeconds how long the slot would take to reach a limit if its consumer stopped
- *     now. It is infinity if the server writes no WAL, and null if no limit is known or the rate of
- *     WAL is unknown. Even a healthy slot has a finite budget if it has a limit, so use this figure
- *     for capacity planning, not for paging on-call.
+ *     now. If the slot has a time limit, the budget is at most the time that this limit leaves.
+ *     Without a time limit, the budget is infinity if the server writes no WAL, and null if the WAL
+ *     limit or the rate of WAL is unknown. Even a healthy slot has a finite budget if it has a
+ *     limit, so use this figure for capacity planning, not for paging on-call.
  * @param timeToExhaustionSeconds how long the slot will take to reach a limit if it stays in its
  *     current state. A WAL limit counts only while the slot is stuck, which means that its consumer
  *     is failing to catch up. A time limit counts only while the slot is inactive. The value is

@@ -16,9 +16,12 @@ import org.outboxconnect.monitor.sample.StandaloneTable;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
- * Finds the slot that relays each outbox table of a one-table setup. That setup has no registry in
- * which the slot could be looked up. This class infers the slot from the table's own publication
- * instead. A table's <i>own publication</i> is a publication that lists that table and no other.
+ * Finds the slot that relays each outbox table of a one-table setup. A <i>one-table setup</i> has
+ * only a plain outbox table, which Debezium's own connector reads. Unlike a <i>full
+ * installation</i>, it has no table {@code outbox_registry} in which the slot could be looked up.
+ *
+ * <p>This class infers the slot from the table's own publication instead. A table's <i>own
+ * publication</i> is a publication that lists that table and no other.
  *
  * <p>If the slot or the publication is dropped, that inference can fail. This class then uses the
  * slot and the publication that it found in the previous poll, so that the monitor still expects

@@ -126,7 +126,8 @@ public record OutboxRules(
 
   private Optional<Delay> delay() {
     // Ignore the estimate if it is the age of the oldest fallback row, because fallback rows have
-    // their own diagnosis.
+    // their own diagnosis. A fallback row is an event that stays in the outbox table because the
+    // slot cannot deliver it.
     Optional<Delay> estimated =
         Optional.ofNullable(estimate)
             .filter(age -> outbox.kept().filter(rows -> rows.oldest().equals(age)).isEmpty())
@@ -149,8 +150,9 @@ public record OutboxRules(
    * known.
    *
    * <p>A slot is normally ignored if its lag is zero. However, a very small amount of unconfirmed
-   * WAL also counts as zero lag, so a single waiting event can go unnoticed. In the one-table
-   * setup, a slot without a connector therefore counts even if its lag is zero.
+   * WAL also counts as zero lag, so a single waiting event can go unnoticed. In the one-table setup
+   * (a plain outbox table that Debezium's own connector reads), a slot without a connector
+   * therefore counts even if its lag is zero.
    */
   private Optional<Duration> disconnected() {
     return outbox.progress().isPresent()
@@ -256,10 +258,10 @@ public record OutboxRules(
       return Optional.empty();
     }
 
-    // A polling connector of an older release does not enter itself in the registry. The database
-    // then does not know that the outbox is polled, and wrongly reports that the outbox lacks a
-    // working slot. So ignore a problem that calls for slot recovery if the outbox may have such a
-    // connector and no events are late.
+    // A polling connector of an older release does not enter itself in the table outbox_registry.
+    // The database then does not know that the outbox is polled, and wrongly reports that the
+    // outbox lacks a working slot. So ignore a problem that calls for slot recovery if the outbox
+    // may have such a connector and no events are late.
     boolean maybePolled =
         outbox.watch().slot() == null && status.relay().equals("unknown") && !late;
     boolean reportedForSlot =

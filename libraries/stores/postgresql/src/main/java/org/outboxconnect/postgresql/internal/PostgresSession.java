@@ -25,8 +25,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A polling relay's session with PostgreSQL. The session's connection holds the advisory locks
- * through which the relay owns its buckets. The relay also reads events and marks them as published
- * on that connection, which is always in autocommit mode.
+ * through which the relay owns its <i>buckets</i>, which are the groups of aggregates whose events
+ * it publishes. The relay also reads events and marks them as published on that connection, which
+ * is always in autocommit mode.
  *
  * <p>Before the relay sends the events that it has read, it <i>confirms</i> two things. The session
  * must still own its buckets, and the events must be durable. An event can be visible but not yet
