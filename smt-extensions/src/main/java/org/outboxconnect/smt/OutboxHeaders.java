@@ -124,8 +124,9 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
   }
 
   /**
-   * Returns a new record with headers for an outbox insert, or null for a probe. Any other record
-   * is returned unchanged.
+   * Returns a new record with headers for an outbox insert, or null for a probe. A <i>probe</i> is
+   * a test row that the CDC relay inserts to check its slot. Any other record is returned
+   * unchanged.
    *
    * @throws DataException if the row is not a valid outbox row, for example because it lacks a
    *     column or has invalid headers; the same record fails again until the row, the table or the

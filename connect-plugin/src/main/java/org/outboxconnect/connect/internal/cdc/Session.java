@@ -41,6 +41,17 @@ import org.slf4j.LoggerFactory;
  * ends at the first failure or when the task stops. After a failover, the next session may reach
  * another server at the same address. Nothing that a session has learned about its server is
  * therefore carried over to the next session.
+ *
+ * <p>Besides the slot, a session deals with four kinds of events that are stored in tables:
+ *
+ * <ul>
+ *   <li>A <i>fallback row</i> stays in the outbox table because the slot cannot deliver it.
+ *   <li>A <i>held event</i> is stored in {@code outbox_held} instead of being sent, for example
+ *       because it waits behind a parked event.
+ *   <li>A <i>spilled change</i> has been moved out of the slot by {@code outboxctl spill}.
+ *   <li>A <i>safety copy</i> is stored by a writer, so that its event can be restored if the slot
+ *       is lost.
+ * </ul>
  */
 final class Session implements AutoCloseable {
 

@@ -333,9 +333,10 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   }
 
   /**
-   * Plans to record a possible gap for each outbox whose slot or publication does not work. This
-   * applies to an upgrade from a version that does not have the table {@code outbox_registry} yet.
-   * The gap is recorded in the transaction of the migration that creates that table.
+   * Plans to record a possible gap for each outbox whose slot or publication does not work. A
+   * <i>possible gap</i> is a warning that some events may never reach Kafka. This method applies to
+   * an upgrade from a version that does not have the table {@code outbox_registry} yet. The gap is
+   * recorded in the transaction of the migration that creates that table.
    *
    * <p>Suppose that an outbox has lost its slot before the upgrade. Without the recorded gap,
    * nothing in the new registry would show that the outbox ever had a slot. A later run of {@code

@@ -56,8 +56,9 @@ public final class RecoverCommand extends Subcommand {
       """;
 
   /**
-   * Reads how many safety copies have been restored on this database connection. From schema
-   * version V25 on, the SQL functions keep that count in the setting {@code
+   * Reads how many safety copies have been restored on this database connection. A <i>safety
+   * copy</i> is a copy of an event in a table, from which the event can be restored if the slot is
+   * lost. From schema version V25 on, the SQL functions keep that count in the setting {@code
    * outbox.restored_copies}.
    */
   private static final String RESTORED_COPIES =

@@ -98,7 +98,8 @@ public record Roles(String suffix) {
   }
 
   /**
-   * Chooses the roles for a new installation. Their suffix is based on the database's name. If
+   * Chooses the roles for a new installation. Their suffix is based on the database's name. It also
+   * includes the schema's name, unless the schema is {@code public} or {@code outbox_connect}. If
    * roles with that suffix are already in use, a number is appended to the suffix.
    */
   public static Roles unused(PostgresDatabase database, String schema) throws SQLException {

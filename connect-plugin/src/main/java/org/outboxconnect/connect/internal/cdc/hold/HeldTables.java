@@ -24,10 +24,12 @@ import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
  * Manages the held events of every installation whose outboxes the CDC relay reads through its
- * slot. An installation is a schema in which the outbox migrations ran. This class starts a
- * <i>pass</i> whenever an operator has retried or discarded an event, or a topic has become
- * available. In a pass, {@link Release} reads the held events page by page, and sends the events
- * that do not have to wait any longer.
+ * slot. A <i>held event</i> is an event that the relay has stored in the table {@code outbox_held}
+ * instead of sending it. An installation is a schema in which the outbox migrations ran.
+ *
+ * <p>This class starts a <i>pass</i> whenever an operator has retried or discarded an event, or a
+ * topic has become available. In a pass, {@link Release} reads the held events page by page, and
+ * sends the events that do not have to wait any longer.
  */
 final class HeldTables {
 

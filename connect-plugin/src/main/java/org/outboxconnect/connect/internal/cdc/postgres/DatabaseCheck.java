@@ -123,7 +123,9 @@ public final class DatabaseCheck {
   /**
    * Creates the problem that reports an outbox schema as too old to store parked events. A task
    * that finds this problem at its start uses {@code on.violation=fail} instead of {@code park}.
-   * Only a task with {@code park} sends held events, but the change is safe because such an old
+   *
+   * <p>Only a task with {@code park} sends <i>held events</i>, which are the events that wait in
+   * the table {@code outbox_held}. Using {@code fail} is nevertheless safe, because such an old
    * schema cannot contain any held events.
    */
   public static Problem tooOldToPark(String policyKey) {

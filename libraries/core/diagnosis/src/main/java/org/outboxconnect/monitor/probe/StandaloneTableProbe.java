@@ -8,9 +8,11 @@ import org.outboxconnect.monitor.sample.Discovery;
 import org.outboxconnect.monitor.sample.StandaloneTable;
 
 /**
- * Finds the tables that can belong to a one-table setup. It reads only catalogs and statistics, and
- * so needs no privilege on those tables. After a failed read, it returns the tables that it found
- * before, so that the failure does not make a firing alert look resolved. Not thread-safe.
+ * Finds the tables that can belong to a <i>one-table setup</i>. Such a setup has only a plain
+ * outbox table, which Debezium's own connector reads. This class reads only catalogs and
+ * statistics, and so needs no privilege on those tables. After a failed read, it returns the tables
+ * that it found before, so that the failure does not make a firing alert look resolved. Not
+ * thread-safe.
  */
 final class StandaloneTableProbe {
   /**
@@ -42,8 +44,8 @@ final class StandaloneTableProbe {
 
   /**
    * Returns the tables of a one-table setup. The result is empty for a database with the full
-   * installation, because the registry describes the outboxes of such a database. The result is
-   * also empty on a standby.
+   * installation, because the table {@code outbox_registry} lists the outboxes of such a database.
+   * The result is also empty on a standby.
    */
   List<StandaloneTable> read(Session session, Discovery registry, boolean standby) {
     if (registry.installed() || standby) {

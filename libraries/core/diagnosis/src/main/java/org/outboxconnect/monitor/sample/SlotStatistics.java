@@ -4,8 +4,9 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decoding statistics of one logical slot, counted since the slot was created. If the counters
- * decrease without a server restart, the slot was dropped and recreated under the same name.
+ * Decoding statistics of one logical slot, counted since the slot was created. The counters start
+ * over if the slot is dropped and recreated under the same name. They also start over after a
+ * server crash or a manual reset.
  *
  * @param spilledTransactions the number of transactions that PostgreSQL wrote to disk during
  *     decoding, because they were too large for memory

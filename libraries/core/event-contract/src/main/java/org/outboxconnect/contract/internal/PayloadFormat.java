@@ -70,7 +70,7 @@ public enum PayloadFormat {
 
   /**
    * Estimates the size of the record's value from the size of the column's text. The result is
-   * accurate to within two bytes.
+   * exact for JSON, and at most two bytes too large for a binary payload.
    */
   public long valueBytes(long storedBytes) {
     return this == JSON ? storedBytes : storedBytes / 4 * 3;

@@ -60,7 +60,7 @@ public record OutboxProblem(String code, String text) {
 
   /**
    * Whether the problem concerns only a topic. The relay then keeps working, but cannot write to
-   * that topic, and so holds the topic's events.
+   * that topic, so the topic's events have to wait.
    */
   public boolean isAboutTopic() {
     return List.of("topic_denied", "topic_missing", "topic_unavailable", "topic_held")
@@ -83,7 +83,8 @@ public record OutboxProblem(String code, String text) {
   }
 
   /**
-   * Returns advice on how to make the relay publish the waiting fallback rows. The advice has the
+   * Returns advice on how to make the relay publish the waiting fallback rows. A fallback row is an
+   * event that stays in the outbox table because the slot cannot deliver it. The advice has the
    * same form as the result of {@link #remedy()}.
    */
   public static String remedyForFallbackRows(

@@ -8,8 +8,9 @@ import java.util.stream.Stream;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 
 /**
- * A running polling relay of an outbox. A relay holds an advisory lock for each bucket that it
- * publishes, so any role can find the relays in {@code pg_locks}.
+ * A running polling relay of an outbox. Relays share their work by dividing the aggregates into
+ * groups, called <i>buckets</i>. A relay holds an advisory lock for each bucket that it publishes,
+ * so any role can find the relays in {@code pg_locks}.
  *
  * @param application the {@code application_name} of the relay's database session
  * @param buckets how many of the outbox's 64 buckets it holds

@@ -27,7 +27,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A <i>session</i> is the relay's access to the outbox ({@link StoreSession}). A <i>peer</i> is
  * another live relay of the same outbox. If a peer can publish the remaining events, the closing
- * relay leaves those events to the peer.
+ * relay leaves those events to the peer. Relays share their work by dividing the aggregates into
+ * groups, called <i>buckets</i>.
  */
 final class Drain {
 

@@ -60,8 +60,8 @@ final class EventReader {
   /**
    * Uses a {@link LaneScan} if the outbox has lanes, and a {@link TableScan} if it does not. An
    * outbox has lanes if its table has the indexed column {@code lane}. That column groups the
-   * unpublished events by bucket, and by whether they are held. A schema upgrade can add the column
-   * while the relay runs.
+   * unpublished events by their bucket (a group of aggregates), and by whether they have to wait,
+   * for example behind a parked event. A schema upgrade can add the column while the relay runs.
    */
   void useLanes(boolean exist) {
     if (exist != hasLanes()) {
