@@ -13,7 +13,11 @@ import org.outboxconnect.client.internal.jdbc.Call;
 import org.outboxconnect.client.internal.jdbc.TextArrays;
 import org.outboxconnect.contract.internal.postgresql.Installations;
 
-/** Writes events by calling a write function of the full installation. */
+/**
+ * Writes events by calling an SQL function, such as {@code outbox_write}. These write functions are
+ * part of the full installation. They do not exist in the one-table setup, which has only the
+ * outbox table.
+ */
 final class FunctionWrites implements PostgresWrites {
 
   private static final String MIGRATIONS = "schema/migrations/outbox";

@@ -2,8 +2,8 @@ package org.outboxconnect.client.consumer;
 
 /**
  * How many records an {@link InboxConsumer} applies in one transaction. Choosing a value is
- * optional. By default, a handler that takes one record per call gets a transaction for as many
- * records as it applies in about 100 ms.
+ * optional. If you choose none, and the handler takes one record per call, each transaction covers
+ * as many records as the handler applies in about 100 ms.
  */
 public enum TransactionPer {
 

@@ -8,7 +8,8 @@ import java.util.List;
  *
  * @param table the name of the outbox, exactly as it is configured
  * @param sessionTimeout how long a relay that has stopped responding keeps its buckets, before
- *     other relays can take them over
+ *     other relays can take them over. A bucket is a group of aggregates, and the relays divide the
+ *     buckets among themselves
  * @param listens whether the relay waits for the store's notifications of commits, with {@link
  *     StoreSession#awaitCommit}
  * @param readsCreatedAt whether rows must include their creation time

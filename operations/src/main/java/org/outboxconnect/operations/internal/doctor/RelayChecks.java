@@ -20,8 +20,8 @@ import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
 
 /**
- * Finds the connector of each outbox. It checks the connector's state and settings, and compares
- * them with the registry.
+ * Finds the connector of each outbox, and checks the connector's state and settings. It also
+ * compares the settings with the outbox's entry in the table {@code outbox_registry}.
  */
 final class RelayChecks {
 

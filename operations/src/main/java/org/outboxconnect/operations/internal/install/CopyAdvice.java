@@ -6,7 +6,9 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
 /**
- * Explains why an outbox should store a safety copy of every event, and what that costs.
+ * Explains why an outbox should store a safety copy of every event, and what that costs. A
+ * <i>safety copy</i> is a copy of an event in a table, from which the event can be restored if the
+ * replication slot is lost.
  *
  * @param limits the settings by which the server can invalidate a slot, with their values
  * @param otherSlots the logical slots that do not belong to the outbox. They too would retain the

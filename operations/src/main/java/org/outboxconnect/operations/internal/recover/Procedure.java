@@ -41,7 +41,8 @@ final class Procedure {
       """;
 
   /**
-   * Records a possible gap because the publication was changed.
+   * Records a possible gap because the publication was changed. A <i>possible gap</i> is a warning
+   * that some events may never reach Kafka.
    *
    * <p>The column {@code publication_entry} stores the publication's last known state, and the
    * connector detects a change by comparing the publication with that column. This statement also
@@ -144,11 +145,12 @@ final class Procedure {
   /**
    * Records a possible gap for a slot. A gap covers the period whose events may be lost.
    *
-   * <p>If the slot is missing or invalidated, the events that have safety copies can be restored,
-   * and so are not lost. This method then calls {@code outbox_record_gap}, which shortens the gap
-   * by the time during which writers stored copies. That function exists from schema version V21
-   * on. If the schema is older, or if the slot is neither missing nor invalidated, this method
-   * calls {@code outbox_note_gap}, which records the whole period.
+   * <p>Writers can store a <i>safety copy</i> of an event in a table. If the slot is missing or
+   * invalidated, the events that have such copies can be restored, and so are not lost. This method
+   * then calls {@code outbox_record_gap}, which shortens the gap by the time during which writers
+   * stored copies. That function exists from schema version V21 on. If the schema is older, or if
+   * the slot is neither missing nor invalidated, this method calls {@code outbox_note_gap}, which
+   * records the whole period.
    */
   private void recordGap(String slot, String reason) throws SQLException {
     boolean mayHaveCopies = database.holds(IS_LOST_WITH_COPIES, slot);

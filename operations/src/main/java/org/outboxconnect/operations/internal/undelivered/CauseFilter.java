@@ -65,10 +65,11 @@ final class CauseFilter {
    * after {@link #selects} has seen all events.
    *
    * <p>The option {@code --topic} skips an event if the relay has not recorded the event's topic.
-   * If that has happened, this method warns. It throws instead if no event has matched at all.
+   * If an event was skipped for that reason, this method warns. It throws instead if, in addition,
+   * no event has matched.
    *
-   * <p>Otherwise, this method warns if some events are parked or wait for a topic, but the options
-   * match none of them.
+   * <p>This method also warns if some events are parked or wait for a topic, but the options match
+   * none of them.
    */
   void reportUnknownTopics(Plan plan) {
     String problem = "--topic skips parked events whose topic the relay has not recorded";

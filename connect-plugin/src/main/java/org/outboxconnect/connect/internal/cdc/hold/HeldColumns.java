@@ -29,6 +29,7 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
 /**
  * Converts between a change event and the columns that {@code outbox_held} stores for it. A change
  * event is a record in Debezium's format, which describes a row that was inserted into the outbox.
+ * The table {@code outbox_held} stores the events that the relay cannot send yet.
  */
 final class HeldColumns {
 

@@ -8,7 +8,8 @@ import java.util.stream.LongStream;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 
 /**
- * Gives access to the held events of one installation, through the current database connection. An
+ * Gives access to the held events of one installation, through the current database connection. A
+ * <i>held</i> event waits in the table {@code outbox_held}, because it cannot be sent yet. An
  * <i>installation</i> is a database schema in which the outbox migrations have run. Only the task's
  * thread may use this class.
  *

@@ -15,7 +15,8 @@ import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
  * Automatically retries the events in one {@code outbox_held} table that were parked because an SMT
- * or a converter failed.
+ * or a converter failed. To <i>park</i> an event is to set it aside in that table, because it
+ * cannot be sent.
  *
  * <p>A retry that fails can stop or block the Connect task, so each event is first <i>probed</i>.
  * To probe an event means to run it through a copy of the SMTs and converters without sending it.

@@ -7,10 +7,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * One outbox in the database that the monitor is connected to.
  *
- * @param schema schema of its table, without quotes
- * @param table its table, without quotes
- * @param mode how events leave it
- * @param slot the slot that relays it; null if it is polled
+ * @param schema the schema of the outbox table, without quotes
+ * @param table the name of the outbox table, without quotes
+ * @param mode how the events are written and relayed
+ * @param slot the slot from which the events are read; null if a relay polls the table
  * @param publication the publication that the slot's connector reads; null if the monitor should
  *     not check a publication
  */

@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
  * In this class, a <i>held</i> event is an event that has itself failed, not an event that waits
  * behind another. The relay retries a held event a limited number of times. Each of these attempts
  * is recorded in the database before it is made, so that a crash does not reset the count of
- * attempts. The relay parks the event if the event has used up its attempts, or if a retry cannot
- * succeed.
+ * attempts. The relay <i>parks</i> the event if the event has used up its attempts, or if a retry
+ * cannot succeed. A parked event normally waits until an operator retries or discards it.
  *
  * <p>An event that was parked for a failure in an SMT or a converter still gets a few automatic
  * retries (see {@link ParkedRetries}). Before such a retry, the relay <i>probes</i> the event: it

@@ -28,8 +28,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Gives the polling relay access to an outbox table in an SQL database. The relay works through a
  * session ({@link SqlSession}), which marks events as published by setting {@code published_at}.
- * Each session has a {@link Lease}. A lease is a claim to some buckets. It is stored in the
- * database, and expires unless the session renews it.
+ * Each session has a {@link Lease}. The aggregates are divided into groups called <i>buckets</i>,
+ * and a lease is a claim to relay the events of some buckets. The lease is stored in the database,
+ * and expires unless the session renews it.
  */
 final class SqlStore implements OutboxStore {
 
@@ -83,7 +84,8 @@ final class SqlStore implements OutboxStore {
 
   /**
    * Throws if the outbox is unusable. Returns whether the outbox has {@link Lanes}, which are the
-   * columns and the index that let a relay read only its own buckets and skip held events.
+   * columns and the index that let a relay read only its own buckets. They also let the relay skip
+   * the events that cannot be sent yet.
    */
   boolean check() throws StoreException {
     Installation installation = new Installation(table, false);

@@ -8,8 +8,9 @@ import org.outboxconnect.client.consumer.internal.Identity;
 
 /**
  * Accesses the column {@code retry} of {@code inbox_parked}, the table that has a row for each dead
- * letter. An operator requests a redrive by setting the column to {@code requested}. The consumer
- * then <em>claims</em> the record by setting the column to {@code running}.
+ * letter. A <i>redrive</i> is another attempt to apply a dead letter. An operator requests a
+ * redrive by setting the column to {@code requested}. The consumer then <em>claims</em> the record
+ * by setting the column to {@code running}.
  */
 public interface RetryRequests {
 
