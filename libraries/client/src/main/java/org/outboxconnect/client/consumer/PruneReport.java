@@ -18,7 +18,10 @@ public record PruneReport(PruneCheck check, long deleted, int batches, boolean c
     requireNonNull(check, "check");
   }
 
-  /** Whether nothing was deleted because a message could be redelivered. */
+  /**
+   * Whether the safety check refused the run, so that nothing was deleted. The check refuses unless
+   * it can rule out that Kafka redelivers a message whose inbox row would be deleted.
+   */
   public boolean refused() {
     return !check.allowed();
   }

@@ -22,7 +22,7 @@ public record DeadLetter(
         : new DeadLetter(record, DeadLetterReason.WAITS, null, 0);
   }
 
-  /** Creates the dead letter of a record whose ID, key or payload cannot be read. */
+  /** Creates the dead letter of a record whose ID or payload cannot be read. */
   public static DeadLetter unreadable(Received record, String problem) {
     return new DeadLetter(record, DeadLetterReason.UNREADABLE, problem, 0);
   }

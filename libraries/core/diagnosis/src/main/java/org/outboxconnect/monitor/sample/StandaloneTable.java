@@ -6,9 +6,10 @@ import org.outboxconnect.monitor.watch.OutboxMode;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
- * A table with the columns of the one-table setup, in a database without the full installation.
- * Such a database has no registry, so it does not record through which slot the table's events are
- * read.
+ * A table that has the columns of the outbox in a <i>one-table setup</i>. In that setup, Debezium's
+ * connector reads a single outbox table, and the other tables and functions of Outbox Connect are
+ * not installed. The database therefore lacks the table {@code outbox_registry}, which would record
+ * through which slot the events are read.
  *
  * @param database the database that contains the table
  * @param schema the table's schema, without quotes

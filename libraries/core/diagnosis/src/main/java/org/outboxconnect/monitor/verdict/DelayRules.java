@@ -8,6 +8,10 @@ import org.outboxconnect.monitor.sample.RelayStatus;
 /**
  * Explains why the events of an outbox are late.
  *
+ * <p>An event is <i>parked</i> if the relay could not send it and has set it aside. An event is
+ * <i>held</i> if the relay keeps it back, for example behind a parked event or until its topic is
+ * available.
+ *
  * @param delay how late they are
  * @param severity the severity of that delay
  */

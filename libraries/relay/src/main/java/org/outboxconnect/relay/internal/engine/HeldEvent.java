@@ -5,8 +5,9 @@ import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.Parked.State;
 
 /**
- * An event that could not be published, and is being retried or is parked. This class counts the
- * attempts to send the event. {@link HeldEvents} tracks all such events.
+ * An event that could not be published, and is being retried or is parked. To <i>park</i> an event
+ * is to stop its normal retries, and to record it in the database for an operator. This class
+ * counts the attempts to send the event. {@link HeldEvents} tracks all such events.
  *
  * <p>If an event is parked for a failure in an SMT or a converter, the relay retries it
  * automatically, a limited number of times. The database stores the event's attempts and the reason

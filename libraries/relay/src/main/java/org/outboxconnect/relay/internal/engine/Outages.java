@@ -122,8 +122,9 @@ final class Outages {
    * has recovered. If A's probe always came first, B's probe would never be sent. The list
    * therefore ends with the probe of the outage that had the most recent refusal.
    *
-   * @param isParked tells whether an event is parked. A parked event is retried on its own
-   *     schedule, so it is not sent again as a probe
+   * @param isParked tells whether an event is parked, which means that the relay has set it aside
+   *     as unsendable. A parked event is retried on its own schedule, so it is not sent again as a
+   *     probe
    */
   List<Event> dueProbes(Predicate<Event> isParked) {
     List<Event> due = new ArrayList<>();
@@ -166,8 +167,8 @@ final class Outages {
   }
 
   /**
-   * Makes each outage find a new probe. Call it when this relay's buckets have changed, because
-   * another relay may have become responsible for the current probes.
+   * Makes each outage find a new probe. Call it when this relay's share of the aggregates (its
+   * buckets) has changed, because another relay may have become responsible for the current probes.
    */
   void replaceProbes() {
     all().forEach(outage -> outage.repeatsProbe = false);

@@ -17,11 +17,13 @@ import org.outboxconnect.storeadmin.Finding;
 
 /**
  * Stores the state that the relays of an outbox share. The state consists of the relays' leases and
- * of an entry for each parked event. The leases record which relay owns which buckets.
+ * of an entry for each parked event. A <i>lease</i> is a relay's time-limited claim to some
+ * buckets, which are groups of aggregates. A <i>parked</i> event is one that a relay could not send
+ * and has set aside.
  *
- * <p>One collection holds the whole state. All leases are in the document {@code marker}, which
- * also marks the outbox as installed. Each other document of that collection is the entry of a
- * parked event.
+ * <p>One collection holds the whole state. All leases are in one document, which is called the
+ * <i>marker</i> because it also marks the outbox as installed. Each other document of that
+ * collection is the entry of a parked event.
  */
 abstract class FirestoreState extends FirestoreCollections implements EventCollection {
 
@@ -101,8 +103,8 @@ abstract class FirestoreState extends FirestoreCollections implements EventColle
    * nothing and returns false.
    *
    * <p>The method checks for a concurrent change with a precondition on the write, instead of using
-   * a transaction. A transaction would lock the document {@code marker}, and a relay that hung
-   * during the transaction would keep that lock.
+   * a transaction. A transaction would lock the marker document, and a relay that hung during the
+   * transaction would keep that lock.
    */
   final boolean commitIfState(WriteBatch batch, long version, Map<String, Object> change) {
     DocumentSnapshot current = store.await(marker.get());

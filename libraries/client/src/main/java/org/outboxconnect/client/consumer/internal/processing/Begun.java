@@ -116,8 +116,8 @@ record Begun(Batch batch, List<Received> records, List<Progress> previous, Parke
   }
 
   /**
-   * Whether the database has any dead letter. Only then does the consumer need to check whether an
-   * operator has requested a redrive.
+   * Whether {@code inbox_parked} may hold dead letters of this consumer. Only then does the
+   * consumer need to check whether an operator has requested a retry of dead letters.
    */
   boolean anyParked() {
     return previous.stream().anyMatch(Progress::anyParked);

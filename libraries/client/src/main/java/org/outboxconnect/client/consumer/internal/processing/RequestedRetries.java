@@ -14,7 +14,8 @@ import org.outboxconnect.client.consumer.internal.Stopped;
 
 /**
  * Redrives the dead letters for which an operator has requested a retry. If a schedule is
- * configured, it also redrives all dead letters on that schedule.
+ * configured, it also redrives all dead letters on that schedule. To <i>redrive</i> a dead letter
+ * is to read it from the dead-letter topic and pass it to the handler again.
  *
  * <p>The redrive normally runs on the {@link Worker}'s thread between batches. When keys are
  * processed in parallel, the redrive runs in the thread pool of {@link Lanes} instead. That class
