@@ -14,8 +14,9 @@ import org.outboxconnect.client.internal.jdbc.TableName;
 import org.outboxconnect.client.internal.jdbc.TextArrays;
 
 /**
- * Writes events in the one-table setup. It sends an {@code INSERT}, which Debezium reads from the
- * WAL. Unless the mode is {@code RETAINED}, it then deletes the same rows.
+ * Writes events in the one-table setup, in which the database has only the outbox table and no
+ * write functions. This class sends an {@code INSERT}, which Debezium reads from the WAL. Unless
+ * the mode is {@code RETAINED}, it then deletes the same rows.
  */
 final class OneTableWrites implements PostgresWrites {
 

@@ -101,8 +101,8 @@ final class Deliveries {
   }
 
   /**
-   * Resets the count of a topic's consecutive skipped events. Call it when the task begins to hold
-   * all events of that topic.
+   * Resets the count of a topic's consecutive skipped events. Call it when the task decides to keep
+   * back all events of that topic instead of sending them.
    */
   void beginRow(String topic) {
     skipped.computeIfPresent(topic, (same, skips) -> new Skips(new HashSet<>(), skips.last));

@@ -35,8 +35,9 @@ public interface SqlDialect {
   String nowMicros();
 
   /**
-   * An expression that maps a text column to a bucket from 0 to 63. The same text must always get
-   * the same bucket.
+   * An expression that maps a text column to a bucket from 0 to 63. Buckets are the groups of
+   * aggregates that polling relays divide among themselves. The same text must always get the same
+   * bucket.
    */
   String bucketOf(String column);
 
@@ -58,8 +59,9 @@ public interface SqlDialect {
    * definition does not include the column's name. It must be possible to index the column.
    *
    * <p>The outbox table has one such column, whose index lets the relay skip the events that wait
-   * behind a parked event. If this method returns an empty result, the table is created without
-   * that column, and each poll has to scan past the waiting events.
+   * behind a parked event. A parked event is one that the relay could not send and has set aside.
+   * If this method returns an empty result, the table is created without that column, and each poll
+   * has to scan past the waiting events.
    */
   default Optional<String> generatedInteger(String expression) {
     return Optional.empty();

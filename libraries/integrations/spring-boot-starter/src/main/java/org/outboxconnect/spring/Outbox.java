@@ -21,6 +21,6 @@ public interface Outbox {
     return publishAll(List.of(event)).get(0);
   }
 
-  /** Writes events like {@link #publish}, in order and in one statement, and returns their IDs. */
+  /** Writes events like {@link #publish}, in order and as one batch, and returns their IDs. */
   List<UUID> publishAll(Collection<?> events);
 }

@@ -32,7 +32,7 @@ public final class OutboxOption {
 
   /**
    * Returns the outbox that {@code --outbox} names, or all outboxes if the option is absent. They
-   * are read from PostgreSQL's registry.
+   * are read from the table {@code outbox_registry}.
    */
   public List<Outbox> all(PostgresDatabase database) throws SQLException {
     List<String> tables = all(new PostgresAdmin(database)).stream().map(OutboxAdmin::name).toList();
@@ -41,7 +41,7 @@ public final class OutboxOption {
 
   /**
    * Returns the outbox that {@code --outbox} names, or the database's only outbox if the option is
-   * absent. It is read from PostgreSQL's registry.
+   * absent. It is read from the table {@code outbox_registry}.
    */
   public Outbox one(PostgresDatabase database) throws SQLException {
     return Registry.get(database, one(new PostgresAdmin(database)).name());

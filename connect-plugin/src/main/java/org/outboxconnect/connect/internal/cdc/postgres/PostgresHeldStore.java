@@ -16,8 +16,11 @@ import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
  * Calls the SQL functions for the table {@code outbox_held} of one installation, which is a schema
- * in which the outbox migrations ran. In those functions, an event's sequence number is named
- * {@code place}.
+ * in which the outbox migrations ran. That table stores the <i>held</i> events, which the relay has
+ * read from the slot but cannot send yet. A held event is <i>parked</i> if it has itself failed, as
+ * opposed to waiting for another event or for its topic.
+ *
+ * <p>In the SQL functions, an event's sequence number is named {@code place}.
  */
 record PostgresHeldStore(
     CdcConnection database,

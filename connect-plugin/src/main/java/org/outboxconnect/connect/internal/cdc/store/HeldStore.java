@@ -8,9 +8,16 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives access to the slot's parked and held events in the table {@code outbox_held} of one
- * installation. An installation is a schema in which the outbox migrations ran. In this interface,
- * the term "held event" means any event in that table, and so includes parked events.
+ * Gives access to the table {@code outbox_held} of one installation, which is a schema in which the
+ * outbox migrations ran. The table stores the events that the CDC relay has read but cannot send
+ * yet.
+ *
+ * <p>In this interface, every event in that table is called <i>held</i>. A held event is
+ * <i>parked</i> if it has itself failed, for example because it is too large. Other held events
+ * wait, for example behind a parked event or for their topic.
+ *
+ * <p>Most events come from the slot. The exception is a <i>fallback row</i>, which is an event that
+ * the relay reads from the outbox table because the slot cannot deliver it.
  *
  * <p>Each stored event has a sequence number, and the events of an aggregate are sent in the order
  * of these numbers. An aggregate is identified by a hash of its type and ID. The relay reads the
