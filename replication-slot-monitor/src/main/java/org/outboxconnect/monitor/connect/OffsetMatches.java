@@ -26,7 +26,8 @@ import org.outboxconnect.monitor.sample.StandaloneTable;
  * <p>A match is remembered, because a later fault can remove the slot or the offset, and the
  * comparison could then not be repeated.
  *
- * <p>Any thread may call {@link #see}. The other methods are for the thread that polls the cluster.
+ * <p>Any thread may call {@link #see}. The other methods are for the thread that polls the Kafka
+ * Connect cluster.
  */
 final class OffsetMatches {
   private final ConnectorProbe probe;

@@ -183,7 +183,8 @@ final class Relay {
 
   /**
    * Parks a record that has caused the task to fail, so that the restarted task can continue past
-   * it. If no session is open, the record cannot be parked, and the restarted task fails on the
+   * it. To <i>park</i> a record is to store its event in the table {@code outbox_held} for a later
+   * retry. If no session is open, the record cannot be parked, and the restarted task fails on the
    * same record again.
    */
   void park(SourceRecord record, Culprit culprit) {

@@ -28,6 +28,9 @@ import org.outboxconnect.relay.internal.engine.Refusal;
  * Lets a CDC task's {@link Delivery} get records from the task's {@link Relay}. The {@code Relay}
  * reads the slot, and adds the records to the task's send queue, the {@code SendGate}. The {@code
  * Delivery} hands the queued records to Connect and handles failed sends.
+ *
+ * <p>With {@code on.violation=park}, the connector <i>parks</i> an event that it cannot send: it
+ * stores the event in the table {@code outbox_held}, and continues with other events.
  */
 final class RelaySource implements EventSource {
 
@@ -113,8 +116,8 @@ final class RelaySource implements EventSource {
     }
     // Add the format headers here only if the connector does not park events. With
     // on.violation=park, the class Triage has already added them. Triage decides whether an event
-    // is sent or held. To do so, it validates the event with the rules of the SMT OutboxGuard, and
-    // those rules depend on the format headers.
+    // is sent or stored in outbox_held. To do so, it validates the event with the rules of the SMT
+    // OutboxGuard, and those rules depend on the format headers.
     if (!parks) {
       admitted.forEach(formats::note);
     }

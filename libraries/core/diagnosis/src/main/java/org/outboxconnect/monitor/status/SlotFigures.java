@@ -9,8 +9,9 @@ import org.outboxconnect.monitor.verdict.Absence;
 
 /**
  * The figures that the monitor shows for one slot. A figure is null if it is unknown or the slot
- * does not exist. A lost slot, which is a slot that PostgreSQL has invalidated, counts as retaining
- * nothing, even if {@code pg_replication_slots} still shows positions for it.
+ * does not exist. If PostgreSQL has invalidated the slot, the WAL distances and {@code
+ * catalogXminAge} are null too. Such a slot retains nothing, even if {@code pg_replication_slots}
+ * still shows positions for it.
  *
  * @param retainedBytes WAL that the server keeps for the slot
  * @param confirmedLagBytes WAL that is available for decoding, and that the slot's reader has not

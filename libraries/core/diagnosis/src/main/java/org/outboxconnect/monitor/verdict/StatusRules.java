@@ -64,12 +64,12 @@ public final class StatusRules {
                 Optional.of(rules.behindConnector("the connector is paused, blocked or too slow")));
   }
 
-  /** Diagnoses parked events. */
+  /** Diagnoses parked events, which the relay could not send and has set aside in the database. */
   public Optional<Diagnosis> parked() {
     return events.parked();
   }
 
-  /** Diagnoses quarantined events. */
+  /** Diagnoses quarantined events, which are invalid and were diverted to a separate topic. */
   public Optional<Diagnosis> quarantined() {
     return events.quarantined();
   }

@@ -189,8 +189,8 @@ public final class SqlDatabase implements AutoCloseable {
       connection.setNetworkTimeout(Runnable::run, millis);
     } catch (SQLFeatureNotSupportedException optional) {
       // The driver cannot set a network timeout, so its own timeout applies. A polling relay may
-      // then hang in a statement, but that is safe. The relay has claimed its buckets only for a
-      // limited time, so other relays can take them over.
+      // then hang in a statement, but that is safe. The relay has claimed its share of the
+      // aggregates only for a limited time, so other relays can take that share over.
     }
   }
 

@@ -18,17 +18,19 @@ import org.outboxconnect.contract.internal.Line;
 
 /**
  * The state that the relays and operators of an outbox share, such as which relay owns which
- * buckets. The database keeps the state in one record. An instance of this class is an in-memory
- * copy of that record, for use by one thread.
+ * buckets. A <i>bucket</i> is one of the 64 groups into which the aggregates are divided. The
+ * database keeps the state in one record. An instance of this class is an in-memory copy of that
+ * record, for use by one thread.
  *
  * <p>The state changes only by compare-and-swap: an update is stored only if the state still has
  * the version that the update has read. Storing the update is called a <i>swap</i>, and increases
  * the version.
  *
- * <p>Each parked event has a separate record, called an <i>entry</i> ({@link ParkedEntry}). Entries
- * are written only in the transaction of a swap, so a change of an entry also increases the state's
- * version. An update is therefore stored only if neither the state nor an entry has changed since
- * the update read them.
+ * <p>An event is <i>parked</i> if a relay could not send it and has set it aside. Each parked event
+ * has a separate record, called an <i>entry</i> ({@link ParkedEntry}). Entries are written only in
+ * the transaction of a swap, so a change of an entry also increases the state's version. An update
+ * is therefore stored only if neither the state nor an entry has changed since the update read
+ * them.
  */
 final class SharedState {
 
@@ -54,10 +56,11 @@ final class SharedState {
     long renewals;
 
     /**
-     * When the relay last renewed its {@link Lease}, by the relay's clock. This time decides
-     * whether the relay counts as alive, which matters in two places. The outbox's status reports
-     * the live relays, and each relay compares its {@link #destination} only with those of live
-     * relays. The time never decides who owns a bucket.
+     * When the relay last renewed its {@link Lease}, which is its time-limited claim to its
+     * buckets. This time comes from the relay's clock. It decides whether the relay counts as
+     * alive, which matters in two places. The outbox's status reports the live relays, and each
+     * relay compares its {@link #destination} only with those of live relays. The time never
+     * decides who owns a bucket.
      */
     Instant renewedAt = Instant.EPOCH;
 

@@ -16,15 +16,17 @@ import org.slf4j.LoggerFactory;
 /**
  * Gives the polling relay access to an outbox table in PostgreSQL. The relay does its work in a
  * {@link PostgresSession}. That session holds advisory locks on the buckets that the relay owns,
- * and marks events as published by setting {@code published_at}.
+ * and marks events as published by setting {@code published_at}. A <i>bucket</i> is one of the 64
+ * groups into which the aggregates are divided.
  */
 public final class PostgresStore implements OutboxStore {
 
   /**
    * How often a session checks that the table is still usable. Between checks, each read continues
    * where the previous read ended. After a check, the session starts at the beginning of the table
-   * again, in order to find any unpublished rows that lie before that point. While events are held,
-   * it does so only after some of the checks.
+   * again, in order to find any unpublished rows that lie before that point. While events have to
+   * wait, for example for an unavailable topic, the session starts over less often, because it
+   * would have to scan the waiting events each time.
    */
   public static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
 

@@ -371,8 +371,9 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Starts a redrive if no turn is running and a thread is free. The redrive counts as a turn, so
-   * no record gets a turn, or becomes a dead letter, until the redrive ends.
+   * Starts a redrive if no turn is running and a thread is free. A <em>redrive</em> passes dead
+   * letters to the handler again. It counts as a turn, so no record gets a turn, or becomes a dead
+   * letter, until the redrive ends.
    *
    * <p>A dead letter can block its key. Each later record of that key then becomes a dead letter
    * too, when its turn comes. If turns continued during the redrive, a busy key would get new dead

@@ -6,8 +6,9 @@ import org.outboxconnect.contract.internal.TopicNaming;
 
 /**
  * Determines how much the task of a CDC connector can predict about the records that its SMTs
- * produce. For example, the task can park events only if it knows each record's topic before the
- * SMTs run.
+ * produce. For example, a task can <i>park</i> an event that it cannot send, which means storing
+ * the event in the database for a later retry. That works only if the task knows each record's
+ * topic before the SMTs run.
  */
 record Routing(ConnectorModel connector) {
 

@@ -33,9 +33,9 @@ public final class SessionSettings {
   private static final String SINCE_17 = "transaction_timeout";
 
   /**
-   * The settings of every connection: READ COMMITTED, and no timeout that could end the work. The
-   * timeouts matter for a replication connection too, because its WAL sender opens a transaction of
-   * its own to decode each transaction.
+   * The settings of every connection: READ COMMITTED, and no statement, transaction or idle
+   * timeout. The timeouts matter for a replication connection too, because its WAL sender opens a
+   * transaction of its own to decode each transaction.
    */
   public static final SessionSettings BASE =
       new SessionSettings(Map.of())
