@@ -35,6 +35,9 @@ import org.outboxconnect.smt.internal.plugin.SingleRelease;
  * Relays the events of an outbox table to Kafka by querying the table. This connector is meant for
  * databases without logical replication. The connector marks the published events in the table, so
  * it does not need Connect's offsets.
+ *
+ * <p>The tasks share the work by dividing the buckets among themselves. A <i>bucket</i> is one of
+ * the 64 groups into which the aggregates are divided.
  */
 public final class PollingOutboxSource extends SourceConnector {
 

@@ -40,8 +40,9 @@ import org.outboxconnect.client.internal.jdbc.InboxRecorder;
  *
  * <p>If the table {@code inbox} cannot detect duplicates, for example because its primary key is
  * missing, every call throws {@link OutboxException} and the caller must roll back. The inbox
- * checks the table on first use, and again every second. It also checks the table's indexes before
- * it reports a message as a duplicate. A unique index on columns that you added is accepted.
+ * checks the table on first use, and again every second on PostgreSQL, or every ten seconds on
+ * other databases. On PostgreSQL, it also checks the table's indexes before it reports a message as
+ * a duplicate. A unique index on columns that you added is accepted.
  *
  * <p>If {@code synchronous_commit} is off, every call turns it on for the rest of the transaction,
  * so that the message can be acknowledged as soon as the commit returns. Other values of that
@@ -69,7 +70,8 @@ public final class Inbox {
    *
    * @param consumer the consumer's name, of at most 200 characters. It must stay the same across
    *     restarts, and be the same in all instances of the consumer
-   * @throws IllegalArgumentException if the name is blank, too long or can't be stored
+   * @throws IllegalArgumentException if the name is blank, begins or ends with whitespace, is too
+   *     long or can't be stored
    */
   public static Inbox forConsumer(String consumer) {
     requireNonNull(consumer, "consumer");
@@ -134,8 +136,8 @@ public final class Inbox {
    * <p>If another transaction has recorded the same message and is still open, this call waits for
    * that transaction to end. If it commits, the outcome is {@link InboxOutcome#DUPLICATE}. If it
    * rolls back, the outcome is {@link InboxOutcome#FIRST_TIME}. At REPEATABLE READ and
-   * SERIALIZABLE, the waiting call fails with SQLSTATE 40001 instead, and the caller retries its
-   * transaction.
+   * SERIALIZABLE, PostgreSQL fails the waiting call with SQLSTATE 40001 if the other transaction
+   * commits. The caller then retries its transaction.
    *
    * @param connection the connection on which the caller writes the message's effect. It must be
    *     open, with auto-commit off
@@ -157,8 +159,8 @@ public final class Inbox {
 
   /**
    * Records that this consumer applies the messages. This has the same result as calling {@link
-   * #record} for each message, but takes one statement. Two concurrent calls do not deadlock, even
-   * if their lists overlap.
+   * #record} for each message, but on PostgreSQL it takes only one statement. Two concurrent calls
+   * do not deadlock, even if their lists overlap.
    *
    * @param connection the connection on which the caller writes the messages' effects. It must be
    *     open, with auto-commit off

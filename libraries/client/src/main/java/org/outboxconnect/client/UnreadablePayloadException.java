@@ -3,8 +3,9 @@ package org.outboxconnect.client;
 /**
  * Thrown when a payload cannot be read, and a retry would not help. One cause is that text was
  * requested from a binary payload. Another is that a payload in a {@link PayloadStore}, such as S3,
- * is missing, has been altered or may not be read. If this exception is among the causes of a
- * handler's failure, the consumer dead-letters the record at once, with reason {@code unreadable}.
+ * is missing, archived or altered, or lies outside the store's configured location. If this
+ * exception is among the causes of a handler's failure, the consumer dead-letters the record at
+ * once, with reason {@code unreadable}.
  */
 public final class UnreadablePayloadException extends RuntimeException {
 

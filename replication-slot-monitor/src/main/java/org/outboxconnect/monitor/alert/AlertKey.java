@@ -9,8 +9,8 @@ import org.outboxconnect.monitor.verdict.FindingKind;
 /**
  * Identifies an alert. The findings that say why a slot does not deliver share one alert, because a
  * single outage often produces several of them in turn. Every other kind of finding has a separate
- * alert. If all findings shared one alert, an old finding, such as a possible gap, could keep that
- * alert firing and so hide a new failure.
+ * alert. If all findings shared one alert, an old finding, such as a warning about skipped events,
+ * could keep that alert firing and so hide a new failure.
  *
  * @param subject what the alert is about
  * @param kind the kind of finding; null for the shared alert about a slot that does not deliver

@@ -5,7 +5,10 @@ import static io.prometheus.metrics.model.snapshots.Unit.SECONDS;
 import java.util.List;
 import org.outboxconnect.monitor.status.CanaryStatus;
 
-/** Metrics about canaries. */
+/**
+ * Metrics about the canary, which is the monitor's test of how long a connector takes to confirm a
+ * WAL position, and optionally to deliver a test message to Kafka.
+ */
 final class CanaryMetrics {
 
   static final Group<CanaryStatus> GROUP =

@@ -132,9 +132,8 @@ final class MigrationRun {
       }
     }
     // Create the schema only if it is missing. An empty "path" shows that it is missing, because
-    // searchPath() omits schemas that do not exist. CREATE SCHEMA IF
-    // NOT EXISTS is not used, because it needs a privilege on the database even if the schema
-    // exists.
+    // searchPath() omits schemas that do not exist. CREATE SCHEMA IF NOT EXISTS is not used,
+    // because it needs a privilege on the database even if the schema exists.
     if (schema != null && path.isEmpty()) {
       execute("CREATE SCHEMA " + quote(schema) + ";" + CreatedSchema.mark(quote(schema)));
     }

@@ -107,9 +107,9 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
   }
 
   /**
-   * Whether it is plausible that the unconfirmed connectors are this outbox's relay. That is the
-   * case if no two of those connectors have the same slot, and the state of each connector matches
-   * the activity in the database.
+   * Whether it is plausible that the unconfirmed connectors are this outbox's relay. The result is
+   * false if there are no such connectors. Otherwise, it is true if no two of them have the same
+   * slot, and the state of each connector matches the activity in the database.
    *
    * <p>A running connector matches if the database shows that a relay is reading this outbox. A
    * paused connector always matches. A connector in any other state matches if the database shows

@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
  * on the task's thread. The task therefore passes this object to the guard in a thread-local
  * variable.
  *
- * @param validates whether the task validates each event itself and parks the invalid ones. If so,
- *     no invalid event reaches the guard.
+ * @param validates whether the task validates each event itself and parks the invalid ones, which
+ *     means that it stores them in the database instead of sending them. If so, no invalid event
+ *     reaches the guard.
  * @param keeper a callback that stores the complete event in the database, and throws if that
  *     fails. The guard calls the callback when it quarantines an event that is too large to fit
  *     completely into a record of the quarantine topic.

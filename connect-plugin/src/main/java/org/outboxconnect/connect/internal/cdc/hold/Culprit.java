@@ -5,12 +5,14 @@ import java.util.List;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 
 /**
- * The reason for parking an event that has caused a task to fail.
+ * The reason for parking an event that has caused a task to fail. To <i>park</i> an event is to
+ * store it in the table {@code outbox_held} for a later retry, so that the task can continue past
+ * it.
  *
  * @param reason the text that operators see
  * @param mayConcernTopic whether the cause may lie in the topic instead of the event. If two events
- *     of one topic are parked within ten minutes, and this value is true for both, the relay holds
- *     all events of that topic.
+ *     of one topic are parked within ten minutes, and this value is true for both, the relay makes
+ *     all events of that topic wait in {@code outbox_held}.
  */
 public record Culprit(String reason, boolean mayConcernTopic) {
 

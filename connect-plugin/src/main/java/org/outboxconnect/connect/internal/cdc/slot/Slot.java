@@ -16,16 +16,16 @@ import org.slf4j.LoggerFactory;
  * Decides where streaming resumes at the start of a {@code Session}, which is one connection to the
  * slot.
  *
- * <p>The slot always contains every undelivered event. It can also contain events that were already
- * delivered, for two reasons. The slot advances later than the source offset that Kafka Connect
- * stores, and a crash of PostgreSQL can move the slot back. Resuming at the stored offset avoids
- * sending the delivered events again.
+ * <p>Resuming at the slot's own position skips no event. However, the slot can contain events that
+ * were already delivered, for two reasons. The slot advances later than the source offset that
+ * Kafka Connect stores, and a crash of PostgreSQL can move the slot back. Resuming at the stored
+ * offset avoids sending the delivered events again.
  *
- * <p>The stored offset cannot always be trusted, however. Suppose that the database is restored to
- * an earlier state. The server then writes new events at LSNs that it has used before, so the
- * offset belongs to another WAL history. Resuming at the offset would skip those new events.
- * Comparing the LSN, the system identifier and the timeline does not reliably detect a restore,
- * because a restored database can have the same values for all three. This class therefore
+ * <p>The stored offset cannot always be trusted. Suppose that the database is restored to an
+ * earlier state. The server then writes new events at LSNs that it has used before, so the offset
+ * belongs to another WAL history. Resuming at the offset would skip those new events. Comparing the
+ * LSN, the system identifier and the timeline does not reliably detect a restore, because a
+ * restored database can have the same values for all three. This class therefore
  * <i>verifies</i> an offset by looking for the offset's transaction in the slot. It advances the
  * slot to the offset only if the slot contains that transaction.
  */
@@ -47,9 +47,10 @@ public final class Slot {
 
   /**
    * Remembers the LSN that the standbys have to reach before the slot may be advanced past the
-   * spilled events. Spilled events are stored as table rows. If the slot were advanced before a
-   * standby had those rows, a failover to that standby could lose the events. A standby that has
-   * reached this LSN has the rows.
+   * spilled events. <i>Spilled</i> events are those that {@code outboxctl spill} has moved from a
+   * stalled slot into a table, so that PostgreSQL can release the WAL. If the slot were advanced
+   * before a standby had that table's new rows, a failover to that standby could lose the events. A
+   * standby that has reached this LSN has the rows.
    *
    * <p>A task keeps this LSN across sessions. If each session waited for the server's current LSN
    * instead, the target would keep moving, and a lagging standby might never reach it.
@@ -121,16 +122,18 @@ public final class Slot {
 
   /**
    * Moves the slot past the last spilled transaction, if the slot still contains that transaction.
-   * A spill normally advances the slot itself. However, the spill may have been interrupted before
-   * that step, or a crash may have undone the step.
+   * The command {@code outboxctl spill} normally advances the slot itself, after it has stored the
+   * events in a table. However, the command may have been interrupted before that step, or a crash
+   * may have undone the step.
    *
    * <p>The slot is not moved if this method cannot prove that the slot contains the transaction, or
    * if the standbys do not have the spilled events yet (see {@link SpillWait}). The slot then
    * delivers the spilled events again, which causes duplicates.
    *
-   * <p>In a task with {@code on.violation=park}, those duplicates could reorder the held events.
-   * Such a task therefore waits for the standbys: this method throws a {@link RetriableException}
-   * until the standbys have the spilled events.
+   * <p>In a task with {@code on.violation=park}, those duplicates could reorder the <i>held</i>
+   * events, which wait in the table {@code outbox_held} and include the spilled events. Such a task
+   * therefore waits for the standbys: this method throws a {@link RetriableException} until the
+   * standbys have the spilled events.
    *
    * <p>The reordering would happen as follows. When the slot delivers an event that is already
    * held, the relay moves that event to the end of the held events. Suppose that the spilled events

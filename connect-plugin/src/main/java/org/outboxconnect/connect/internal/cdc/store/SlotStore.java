@@ -62,7 +62,7 @@ public interface SlotStore {
 
   /**
    * Returns the LSN up to which the WAL is flushed. Every committed transaction lies before this
-   * LSN.
+   * LSN, except an asynchronous commit that has not been flushed yet.
    */
   long flushedLsn() throws SQLException;
 

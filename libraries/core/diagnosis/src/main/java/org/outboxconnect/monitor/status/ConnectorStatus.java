@@ -10,7 +10,7 @@ import org.outboxconnect.monitor.sample.Reading;
  * @param cluster the name of the Connect cluster in the monitor's configuration
  * @param connector the connector's name
  * @param server the configured name of the database server that the connector reads
- * @param slot the connector's slot; null for a polling connector
+ * @param slot the connector's slot; null for a polling connector, or if the slot is not known
  * @param sample the connector's state in Kafka Connect, or the reason why that state could not be
  *     read
  * @param restarts how many restarts of the connector's tasks the monitor has requested

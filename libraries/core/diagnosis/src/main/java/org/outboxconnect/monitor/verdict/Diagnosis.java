@@ -7,7 +7,7 @@ import java.util.List;
  *
  * @param kind selects the alert and the runbook
  * @param severity how much it matters
- * @param cause a text that first states the problem's impact and then its likely cause
+ * @param cause the problem's likely cause. The text usually begins with the problem's impact
  * @param actions what to do, in order; commands are in backticks
  */
 public record Diagnosis(FindingKind kind, Severity severity, String cause, List<String> actions) {

@@ -27,10 +27,11 @@ import org.outboxconnect.relay.store.StoreSettings;
  * <p>If the cursor lists events without their payloads and headers, the reader fetches that content
  * for each batch. The fetch also drops the events that have been published meanwhile.
  *
- * <p>An event that has to wait, for example behind a parked event, can be marked as <i>held</i> in
- * the store. Normal passes skip held events, so that these events do not slow them down. The relay
- * calls {@link StoreSession#rescan} to have all unpublished events considered again. The passes
- * then list the held events too, until one pass over all aggregates is complete.
+ * <p>An event is <i>parked</i> if the relay could not send it and has set it aside. An event that
+ * has to wait, for example behind a parked event, can be marked as <i>held</i> in the store. Normal
+ * passes skip held events, so that these events do not slow them down. The relay calls {@link
+ * StoreSession#rescan} to have all unpublished events considered again. The passes then list the
+ * held events too, until one pass over all aggregates is complete.
  *
  * <p>A cursor reads from a snapshot that stays valid for a limited time. The reader cuts a pass
  * short if it exceeds this time. Such a pass can miss the oldest events, because a cursor does not

@@ -18,6 +18,10 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
 /**
  * An event as a document store holds it.
  *
+ * <p>A <i>bucket</i> is one of the 64 groups into which the aggregates are divided. Each bucket is
+ * published by one relay at a time. A relay <i>parks</i> an event that it cannot send, which means
+ * that it sets the event aside for an operator.
+ *
  * @param key the key under which the event is stored in its collection
  * @param bucket the event's bucket while the event waits for the relay, and {@link #NOT_PENDING} at
  *     any other time

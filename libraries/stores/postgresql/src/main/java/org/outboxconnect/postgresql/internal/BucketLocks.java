@@ -11,7 +11,8 @@ import org.outboxconnect.relay.store.StoreSession;
 import org.outboxconnect.relay.store.StoreSession.Share;
 
 /**
- * The advisory locks of a polling relay's database session. There are three kinds:
+ * The advisory locks of a polling relay's database session. Relays share their work by buckets,
+ * which are the 64 groups into which the aggregates are divided. There are three kinds of lock:
  *
  * <ul>
  *   <li>The session holds an exclusive lock for each bucket that it owns.
