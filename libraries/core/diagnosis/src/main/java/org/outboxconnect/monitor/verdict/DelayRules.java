@@ -12,7 +12,7 @@ import org.outboxconnect.monitor.sample.RelayStatus;
  * <i>held</i> if the relay keeps it back, for example behind a parked event or until its topic is
  * available.
  *
- * @param delay how late they are
+ * @param delay how late the events are
  * @param severity the severity of that delay
  */
 record DelayRules(Duration delay, Severity severity, Commands commands) {
