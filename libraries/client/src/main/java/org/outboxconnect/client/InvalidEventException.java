@@ -5,8 +5,8 @@ import org.outboxconnect.client.internal.event.EventFault;
 
 /**
  * Thrown for an event that PostgreSQL or Kafka could never accept, or whose payload cannot be
- * serialized to JSON. The call has sent nothing to the database, so the caller's transaction is
- * unchanged. If the call was given a list of events, none of them was sent.
+ * serialized. The call has sent nothing to the database, so the caller's transaction is unchanged.
+ * If the call was given a list of events, none of them was sent.
  */
 public final class InvalidEventException extends OutboxException {
 

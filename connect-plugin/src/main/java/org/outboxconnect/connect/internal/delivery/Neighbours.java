@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
  * Decides which earlier records may still be in flight when an event is parked or sent alone. A
  * record is <i>in flight</i> if it has been sent, but its outcome is not known yet. If Kafka might
  * refuse an event, {@link SendGate} sends that event <i>alone</i>, which means that no later record
- * follows until the event's outcome is known.
+ * follows until the event's outcome is known. An event that cannot be sent is <i>parked</i>, which
+ * means that it is set aside until it is retried or discarded.
  *
  * <p>A heartbeat may always be in flight, but two kinds of earlier event must not be.
  *

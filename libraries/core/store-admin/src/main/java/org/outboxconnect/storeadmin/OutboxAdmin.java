@@ -8,7 +8,20 @@ import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Administers one outbox. */
+/**
+ * Administers one outbox.
+ *
+ * <p>The comments below use these terms:
+ *
+ * <ul>
+ *   <li>A <i>parked</i> event is one that the relay has set aside because it cannot send the event.
+ *   <li>A <i>held</i> event has to wait, for example behind a parked event.
+ *   <li>A <i>fallback row</i> is an event that stays in the outbox table because the replication
+ *       slot cannot deliver it.
+ *   <li>A <i>bucket</i> is a group of aggregates. Polling relays divide the buckets among
+ *       themselves.
+ * </ul>
+ */
 public interface OutboxAdmin extends Installable {
 
   /**
@@ -87,11 +100,12 @@ public interface OutboxAdmin extends Installable {
   Replay replay(Selection selection, UUID id, @Nullable String consumer);
 
   /**
-   * The state of an outbox. All ages are measured with the store's clock.
+   * The state of an outbox. In an SQL database, ages are measured with the database's clock. In a
+   * document store, they are measured with the clock of the machine that reads the status.
    *
-   * @param waiting the number of unpublished events, counted up to 100,000. With a CDC relay, or if
-   *     the login lacks the privilege to count unpublished events, the number includes only the
-   *     fallback rows and the held events.
+   * @param waiting the number of unpublished events, counted up to 100,000 in an SQL database, and
+   *     up to 10,000 in a document store. With a CDC relay, or if the login lacks the privilege to
+   *     count unpublished events, the number includes only the fallback rows and the held events.
    * @param oldestAge the age of the oldest unpublished event, not counting the events that are
    *     being replayed. It is zero if there is no such event
    * @param delay like {@code oldestAge}, but it ignores parked events; the events that wait behind

@@ -15,11 +15,11 @@ import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.operations.internal.server.Tables;
 
 /**
- * Keeps the {@code pg_dump} backups of a database working after {@code install} has added our
- * tables. A role that runs {@code pg_dump} must be able to read those tables, but read access also
- * reveals the events' payloads. {@code install} therefore grants read access only to the database's
- * owner, and only if no other role writes events. For any other role that can dump the database,
- * {@code install} prints the GRANT statement instead of running it.
+ * Keeps the {@code pg_dump} backups of a database working after {@code install} has added the
+ * tables of Outbox Connect. A role that runs {@code pg_dump} must be able to read those tables, but
+ * read access also reveals the events' payloads. {@code install} therefore grants read access only
+ * to the database's owner, and only if no other role writes events. For any other role that can
+ * dump the database, {@code install} prints the GRANT statement instead of running it.
  */
 final class Backups {
 

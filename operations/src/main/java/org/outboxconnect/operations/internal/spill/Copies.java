@@ -16,8 +16,10 @@ import org.outboxconnect.operations.internal.cli.Json;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
- * Stores and deletes the safety copies of a slot's events, for {@code outboxctl spill}. Versions of
- * the outbox schema before V21 do not support safety copies.
+ * Stores and deletes the safety copies of a slot's events, for {@code outboxctl spill}. That
+ * command moves a stalled slot's events into a table, so that PostgreSQL can release the WAL. A
+ * <i>safety copy</i> is a copy of an event in a table, from which the event can be restored if the
+ * slot is lost. Versions of the outbox schema before V21 do not support safety copies.
  */
 final class Copies {
 
@@ -59,8 +61,9 @@ final class Copies {
 
   /**
    * Records that every event written before the given time has been moved out of the slot or has a
-   * safety copy. Those events survive a later loss of the slot. After such a loss, the warning
-   * about a possible gap can therefore name a shorter period.
+   * safety copy. Those events survive a later loss of the slot. After such a loss, a warning names
+   * the period whose events may be missing. The recorded time lets that warning name a shorter
+   * period.
    *
    * @param time null to keep the time that is already recorded
    */

@@ -19,8 +19,9 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.records.internal.header.HeaderSet;
 
 /**
- * The records of the quarantine topic that belong to one outbox and are not resolved. A record is
- * resolved once an operator has retried or discarded it.
+ * The records of the quarantine topic that belong to one outbox and are not resolved. The
+ * <i>quarantine topic</i> receives the invalid events if the connector is configured to send them
+ * there. A record is resolved once an operator has retried or discarded it.
  */
 final class Quarantine {
 

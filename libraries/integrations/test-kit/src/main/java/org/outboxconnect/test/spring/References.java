@@ -11,8 +11,8 @@ import org.outboxconnect.client.internal.PayloadReference;
 import org.outboxconnect.test.CommittedEvent;
 
 /**
- * Fetches the payloads that the writer has put in a {@link PayloadStore}, leaving only a reference
- * in the event.
+ * Fetches the payloads that the writer has put in a {@link PayloadStore}. The event itself holds
+ * only a reference to such a payload.
  */
 final class References {
 

@@ -16,8 +16,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the buckets that a relay owns, and acquires or releases buckets until the relay has its
- * share. The relay owns them through its database session, the {@link StoreSession}, and loses them
- * when that session ends.
+ * share. A <i>bucket</i> is one of the 64 groups into which aggregates are divided, and a relay
+ * publishes only the events of its own buckets. The relay owns its buckets through its database
+ * session, the {@link StoreSession}, and loses them when that session ends.
  */
 public final class Buckets {
 

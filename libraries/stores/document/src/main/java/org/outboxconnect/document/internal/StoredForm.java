@@ -41,15 +41,17 @@ public final class StoredForm {
   public static final String CREATED_AT = "created_at";
 
   /**
-   * The field that holds an event's bucket. Only unpublished events have this field, so the index
-   * on the field stays small.
+   * The field that holds an event's bucket. A <i>bucket</i> is a group of aggregates, and the
+   * relays divide the buckets among themselves. Only unpublished events have this field, so the
+   * index on the field stays small.
    */
   public static final String PENDING = "pending";
 
   /**
    * The field that marks an unpublished event as held. A relay holds an event that has to wait, for
-   * example behind a parked event. This field is then true, and normal polls skip the event. In
-   * DynamoDB and Firestore, the field is not stored, but derived from {@link #PENDING}.
+   * example behind an earlier event that cannot be sent. This field is then true, and normal polls
+   * skip the event. In DynamoDB and Firestore, the field is not stored, but derived from {@link
+   * #PENDING}.
    */
   public static final String HELD = "relay_held";
 

@@ -14,8 +14,9 @@ import org.outboxconnect.storeadmin.PendingEvents;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 
 /**
- * Administers the parked events of an outbox in an SQL database. Each parked event stays in the
- * outbox table, and has a <i>parked row</i> in the table {@code <outbox>_parked}.
+ * Administers the parked events of an outbox in an SQL database. The relay <i>parks</i> an event
+ * that it cannot send. Each parked event stays in the outbox table, and has a <i>parked row</i> in
+ * the table {@code <outbox>_parked}.
  */
 record SqlParkedEvents(SqlAdmin admin, Table outbox) implements ParkedEvents {
 

@@ -68,8 +68,7 @@ final class EventRoutes {
       Optional<EventClass> event = EventClass.of(each);
       // A subtype can inherit its event type from the @AggregateEvent annotation of a supertype.
       // In that case, the event type does not show which subtype an event has. So deserialize such
-      // events as the
-      // supertype, and let the JSON mapper choose the subtype from the payload.
+      // events as the supertype, and let the JSON mapper choose the subtype from the payload.
       Class<?> readAs =
           event
               .flatMap(EventClass::typeInheritedFrom)
