@@ -124,9 +124,9 @@ public final class DatabaseCheck {
    * Creates the problem that reports an outbox schema as too old to store parked events. A task
    * that finds this problem at its start uses {@code on.violation=fail} instead of {@code park}.
    *
-   * <p>Only a task with {@code park} sends <i>held events</i>, which are the events that wait in
-   * the table {@code outbox_held}. Using {@code fail} is nevertheless safe, because such an old
-   * schema cannot contain any held events.
+   * <p>With a newer schema, that change of policy would be unsafe. The table {@code outbox_held}
+   * stores the parked events and the events that wait behind them, and a task with {@code fail}
+   * would never send those. The old schema lacks that table, so no event is left behind.
    */
   public static Problem tooOldToPark(String policyKey) {
     return new Problem(

@@ -15,14 +15,12 @@ import org.springframework.core.env.Environment;
  *     relay of its own.
  * @param url The relay's own database URL, for MongoDB, or to bypass a transaction pooler. By
  *     default it uses the DataSource, or else the database of R2DBC.
- * @param username The user for that URL. The default is spring.datasource.username.
- * @param password The password for that URL. The default is spring.datasource.password.
+ * @param username The user for outbox.relay.url. The default is spring.datasource.username.
+ * @param password The password for outbox.relay.url. The default is spring.datasource.password.
  * @param instanceName The name that outboxctl status shows. The default is the host name and
  *     process ID.
- * @param tenants Whether to relay the other targets of a routing DataSource too, and report those
- *     that wait.
- * @param drainTimeout How long the last instance publishes waiting events when the application
- *     exits.
+ * @param tenants Whether to run a relay for each tenant database of a routing DataSource, and to report any database that has events but no relay.
+ * @param drainTimeout How long the relay keeps publishing waiting events when the application exits, if no other instance is running.
  * @param kafka Producer settings that only the relay has, as in
  *     outbox.relay.kafka.sasl.jaas.config.
  * @param properties Keys of the polling connector, as in outbox.relay.properties.park.policy=pass.
