@@ -17,8 +17,8 @@ SET LOCAL check_function_bodies = off;
 EXECUTE pg_catalog.replace($source$
 -- Drops the functions inbox_installed_version and inbox_installed_objects if an earlier installation has left them behind.
 -- The uninstall script of release 0.6.0 and earlier does not know these functions, so it does not remove them. The block
--- drops the functions only if the body of inbox_installed_version contains the text "SELECT 8 -- of Outbox Connect". The
--- migration V8 put that text there, so the text identifies the function as ours.
+-- drops the functions only if the body of inbox_installed_version contains the text "SELECT 8 -- of Outbox Connect". That
+-- text shows that an inbox migration created the function, so a user's function of the same name is never dropped.
 DO $block$
 BEGIN
   IF EXISTS (
@@ -60,7 +60,7 @@ COMMENT ON COLUMN inbox.received_at IS
 -- finished_to when it finishes the batch. After a crash, the records between finished_to and started_to are therefore those
 -- that were in flight.
 --
--- Each start of a consumer begins a new "run". The column "run" holds the ID of the run that last wrote the row.
+-- Each start of a consumer begins a new "run". The column "run" identifies the run that started the batch.
 CREATE TABLE inbox_progress (
   consumer    text        NOT NULL,
   topic       text        NOT NULL,
@@ -84,9 +84,9 @@ COMMENT ON COLUMN inbox_progress.started_to IS 'The first offset that was not st
 COMMENT ON COLUMN inbox_progress.run IS 'The consumer run that last wrote the row. No other run may finish the batch.';
 
 -- Counts the attempts to apply a Kafka record. When a batch fails, InboxConsumer retries its records one at a time, and
--- keeps a row here for each record that it is retrying. An attempt is counted when it starts, so the count includes an
--- attempt that crashes the process. The column error is NULL while the last attempt is running, and stays NULL after such a
--- crash.
+-- keeps a row here for each record that it is retrying. A record's first attempt may be counted only after it has failed.
+-- Every further attempt is counted when it starts, so the count includes an attempt that crashes the process. The column
+-- error is NULL while the last attempt is running, and stays NULL after such a crash.
 CREATE TABLE inbox_attempt (
   consumer      text        NOT NULL,
   topic         text        NOT NULL,
@@ -214,6 +214,10 @@ EXECUTE pg_catalog.replace($source$
 --
 -- Roles that can read the inbox also get SELECT on the partition, because pg_dump reads each partition directly. This grant
 -- is omitted if the inbox has row-level security, because a direct read of the partition would bypass the inbox's policies.
+--
+-- Attaching a partition locks and scans the default partition, inbox_default. If that lock is not granted within 100 ms,
+-- the function logs a warning and leaves the day to a later call. If inbox_default already holds messages of the day, the
+-- function logs a notice and creates no partition for that day.
 CREATE FUNCTION inbox_create_partitions(
   days_ahead integer DEFAULT 7, first_day date DEFAULT (now() AT TIME ZONE 'UTC')::date
 ) RETURNS integer
@@ -536,8 +540,8 @@ EXECUTE pg_catalog.replace($source$
 -- passes the previous "reached" as "after". Such a series of calls is a "run".
 --
 -- The first call of a run, in which "after" is -infinity, begins with inbox_unpark_applied. That function deletes the dead
--- letters of the messages that were applied before "until". Later calls skip this step, because it reads all of
--- inbox_parked, the table of dead letters.
+-- letters of the messages that were applied before "until". A dead letter is a message that a consumer could not apply, and
+-- has set aside with a row in inbox_parked. The step runs only once for a run, because it reads all of inbox_parked.
 --
 -- How the function deletes the inbox rows depends on the table:
 -- - If the inbox has no partitions, the function deletes individual rows.
@@ -821,8 +825,8 @@ EXECUTE pg_catalog.replace($source$
 --      privileges, so this grant gives no role access to data that the role could not access anyway.
 --    - The objects in the array keeps_default_privileges keep the privileges with which they were created.
 --    - On all other objects, PUBLIC loses its privileges.
--- 2. The block grants SELECT on each new table to the roles that can read all of inbox_parked. Those roles may be making
---    backups, and pg_dump fails if it cannot read a table.
+-- 2. The block grants SELECT on each new table to the roles that have been granted SELECT on the table inbox_parked. Those
+--    roles may be making backups, and pg_dump fails if it cannot read a table.
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');

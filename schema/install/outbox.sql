@@ -22,8 +22,9 @@ EXECUTE pg_catalog.replace($source$
 -- row is inserted with published_at already set. In a row that stays, published_at is NULL until the event is known to be
 -- published.
 --
--- At the end of an installation, outbox_merge_constraints replaces the CHECK constraints below with one constraint that
--- calls outbox_check_event, which tests the same rules faster.
+-- At the end of an installation, outbox_merge_constraints merges the CHECK constraints below into one constraint that calls
+-- outbox_check_event, which tests the same rules faster. The original constraints keep their names, but become CHECK
+-- (true).
 CREATE TABLE outbox (
   id             uuid        NOT NULL,
   aggregate_type text        NOT NULL,
@@ -272,11 +273,11 @@ EXECUTE pg_catalog.replace($source$
 --   server has a different start time, for example because a dump was restored on another server.
 --
 -- The table is unlogged, so it writes no WAL, and a publication FOR ALL TABLES does not include it. A crash empties the
--- table, but a lost bookmark only makes the next scan slower. The table also holds one kind of row that is not a bookmark.
--- Writers store safety copies once Kafka has acknowledged nothing for a certain delay. When that delay changes,
--- outbox_note_new_rule stores a list of the open transactions here, because they may have written events without copies.
--- The list is needed only until those transactions have ended. A crash ends them, so losing the list in a crash is harmless
--- too.
+-- table, but a lost bookmark only makes the next scan slower.
+--
+-- Some rows are not bookmarks, but hold other state that a crash may safely erase. For example,
+-- outbox_advance_waiting_bookmark and outbox_note_new_rule each store a list of open transactions here, in the column
+-- basis. Such a list is needed only until its transactions have ended, and a crash ends them.
 CREATE UNLOGGED TABLE outbox_bookmarks (
   subject        text        NOT NULL,
   scope          text        NOT NULL,
@@ -301,8 +302,8 @@ EXECUTE pg_catalog.replace($source$
 --   PostgreSQL 17, where decoding fails at any change that was written while the publication did not exist.
 -- - undecodable_at is the slot's confirmed_flush_lsn at the time when decoding failed. It is ignored once the slot has
 --   moved to another position.
--- - in_repair is true while recovery/repair_slot.sql works on the slot. Writers then store fallback rows, and the connector
---   does not read the slot.
+-- - in_repair is true while recovery/repair_slot.sql works on the slot. The connector then does not read the slot, and
+--   writers leave their events in the outbox table. Such events are called fallback rows.
 -- - relay_cluster is the server's system identifier and timeline at the connector's last check. A different value shows
 --   that the server has been promoted, restored or upgraded.
 -- - relay_lsn is the highest LSN that the connector has confirmed. The connector writes this column before it confirms the
@@ -331,10 +332,11 @@ COMMENT ON COLUMN outbox_slots.relay_cluster IS 'outbox_cluster() at the relay''
 COMMENT ON COLUMN outbox_slots.relay_lsn IS
   'The highest LSN that OutboxCdcSource has confirmed. It is written first, so a slot beyond it was recreated or advanced by something else.';
 
--- Records which rows of the outbox tables are fallback rows. Each row of this table is called a flag, and marks the outbox
--- row with the same position and id. Writers and the recovery of a slot insert flags. The connector deletes a flag when it
--- has published the flagged row. The flags are kept in a separate table instead of a column of the outbox, so that they
--- affect neither the outbox tables nor the way in which a transient event is written.
+-- Records which rows of the outbox tables are fallback rows. A fallback row is an event that stays in the outbox table
+-- because the slot cannot deliver it. Each row of this table is called a flag, and marks the outbox row with the same
+-- position and id. Writers and the recovery of a slot insert flags. The connector deletes a flag when it has published the
+-- flagged row. The flags are kept in a separate table instead of a column of the outbox, so that they affect neither the
+-- outbox tables nor the way in which a transient event is written.
 -- - lsn orders the fallback row among the changes in the slot. The connector publishes the row before any change at or
 --   after this LSN.
 -- - shard_hash is the hash of the row's aggregate ID, which selects the shard.
@@ -387,9 +389,10 @@ COMMENT ON TABLE outbox_heartbeat IS
 COMMENT ON COLUMN outbox_heartbeat.acknowledged IS
   'The beat_at of an earlier heartbeat up to which Kafka had acknowledged every record. Only outbox_status may rely on it.';
 
--- Records how far the connector of a slot has read each outbox, and whether a probe of that outbox is lost. A probe is lost
--- if it has not arrived through the slot. The slot may then have skipped the outbox's events too.
--- outbox_cdc_confirm_reads and outbox_cdc_probe_lost insert the rows of this table.
+-- Records how far the connector of a slot has read each outbox, and whether a probe of that outbox is lost. A probe is a
+-- test row that the connector inserts into the outbox. The probe is lost if it has not arrived through the slot. The slot
+-- may then have skipped the outbox's events too. outbox_cdc_confirm_reads and outbox_cdc_probe_lost insert the rows of this
+-- table.
 -- - relay_lsn is a copy of outbox_slots.relay_lsn, the highest LSN that the relay has confirmed. A relay that uses probes
 --   updates both columns, but a relay without probes updates only the one in outbox_slots. If the two values differ, a
 --   relay without probes has therefore taken over the slot, and the row of this table is ignored.
@@ -465,7 +468,7 @@ COMMENT ON COLUMN outbox_copies.event IS 'The row by column name. A column that 
 -- because the slot cannot deliver their events. "The connector" is the CDC relay that reads the slot.
 --
 -- Writers store copies when Kafka has acknowledged nothing for a certain delay. An operator can set that delay with
--- outbox_set_copy_after. The default is 30 seconds, or healthy_age if that is longer.
+-- outbox_set_copy_after. The default is 30 seconds, or the value of the column healthy_age if that is longer.
 --
 -- - system_identifier identifies the PostgreSQL cluster to which the LSNs of the copies belong.
 -- - read_from is the LSN since which the slot has skipped no WAL. The slot delivers the events after that LSN, so only
@@ -478,8 +481,9 @@ COMMENT ON COLUMN outbox_copies.event IS 'The row by column name. A column that 
 -- - relay_cluster is the system identifier and the timeline at the last heartbeat, as outbox_cluster() returns them. If the
 --   server's current timeline differs, a standby has been promoted since that heartbeat. A promotion can undo commits
 --   together with their copies, so the copies then do not prove that no event was lost.
--- - enabled_at is the time at which healthy_age or the operator's delay last changed. If the slot is lost, no event from
---   before that time is assumed to have a copy.
+-- - enabled_at is the time since which all writers follow the current rule for copying. The rule consists of healthy_age
+--   and the operator's delay. The column is set when the rule changes, and outbox_note_acknowledged can move it forward
+--   afterwards. If the slot is lost, no event from before enabled_at is assumed to have a copy.
 -- - forced_at is set if outboxctl spill could not advance the slot to release its WAL. Writers store copies from that time
 --   on, whatever the delay, until acknowledged_at is later than forced_at.
 -- - spilled_at and copied_lsn record the progress of outboxctl spill, which either moves a slot's events into the table
@@ -532,14 +536,19 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Holds events that Kafka has not acknowledged yet. Because the events are stored here, the slot may advance past them. The
--- CDC relay (OutboxCdcSource) stores parked and held events in this table, and outboxctl spill stores spilled events.
+-- table has three kinds of event:
+-- - A "parked" event is one that the CDC relay (OutboxCdcSource) cannot send, for example because it is too large.
+-- - A "held" event waits behind a parked event, or waits for its topic to become available.
+-- - A "spilled" event is one that outboxctl spill has moved out of a stalled slot, to release WAL.
+--
+-- These columns need an explanation:
 --
 -- - place is the event's sequence number, which rises in the order in which the slot delivers events. Spilled events are
 --   numbered separately, with negative numbers.
 -- - event_id is the event's ID. A malformed logical decoding message contains no event, so it gets a generated substitute
 --   ID.
 -- - lsn lets the relay recognize the event if the slot sends ("repeats") it again, for example after a restart. It is NULL
---   for a fallback row, because the relay reads such a row from the outbox table and not from the slot.
+--   for a "fallback row", which is an event that the relay reads from the outbox table and not from the slot.
 -- - stored_lsn is set only for a fallback row. It is the end of the WAL at the time when the relay stored the event here.
 --   The insert of the fallback row into the outbox table is in the WAL too, so the slot may deliver the same event a second
 --   time. This duplicate, "the slot's copy", can be recognized because its LSN is before stored_lsn.
@@ -626,8 +635,8 @@ COMMENT ON COLUMN outbox_held.change IS
 --   in outbox_held. The current connector is the one that wrote the latest heartbeat.
 -- - last_place is the last sequence number that was assigned for outbox_held.place. session_place is the value that
 --   last_place had when the current session began.
--- - operator_changes is incremented when an operator retries or discards events. The relay then reads its held events
---   again.
+-- - operator_changes is incremented when an operator retries, corrects or discards events. The relay then reads its held
+--   events again.
 CREATE TABLE outbox_held_slots (
   slot_name text PRIMARY KEY,
   relay_session uuid NOT NULL,
@@ -763,8 +772,9 @@ COMMENT ON TABLE outbox_discarded IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Stores the period that each outbox's possible gap covers, if the start of that period is known. outbox_record_gap writes
--- the row, the view outbox_status shows the period, and outbox_clear_gap deletes the row.
+-- Stores the period that each outbox's possible gap covers, if the start of that period is known. A possible gap is a
+-- warning that some events may never reach Kafka, for example because the slot was lost. outbox_record_gap writes the row,
+-- the view outbox_status shows the period, and outbox_clear_gap deletes the row.
 --
 -- - "since" is the start of the period. Every event up to that time had been delivered.
 -- - "until" is the end of the period. The gap does not affect later events.
@@ -813,17 +823,18 @@ EXECUTE pg_catalog.replace($source$
 -- - slot_name and publication_name lack the suffix of a shard. The view outbox_shards has the full names.
 -- - relay is "cdc" or "polling" once a relay of that kind has registered, and "switching" once relays of both kinds have
 --   registered. relay_since is the time at which that value, or the slot, was last changed.
--- - messages_until is the latest commit time of a logical decoding message that the relay accepts. It is infinity while the
---   relay is configured to read such messages, and only then does the write function <table>_emit write them. When the
---   function stops writing messages, open transactions can still commit some. The column then gets a finite time, which is
---   the deadline for those commits.
+-- - messages_until is the latest commit time of a logical decoding message that the relay accepts. The value is infinity
+--   while the relay is configured to read such messages. The write function <table>_emit writes messages only while the
+--   value is infinity. When the relay is no longer configured to read messages, open transactions can still commit some.
+--   The column then gets a finite time, which is the deadline for those commits.
 -- - publication_entry identifies the catalog rows that put the table into its publications. The CDC relay computes the
 --   value with the function outbox_publication_entry, and stores it each time it checks the outbox. If the function later
 --   returns a different value, a publication has been changed.
 -- - retired_after is set while the outbox's slot is retired, which means given up on purpose. The script
 --   recovery/retire_slot.sql sets it to the last value of the outbox's column "position", and admin/3_slot.sql clears it.
---   In between, writers store every event as a fallback row.
--- - possible_gap and possible_gap_at are the reason and the time of the latest possible gap.
+--   In between, writers keep every row in the outbox table, and flag it with an entry in outbox_fallback. The next relay
+--   reads the flagged rows from the outbox table.
+-- - possible_gap and possible_gap_at are the reason and the time of the latest warning that events may have been lost.
 -- - adopted_publication names the publication of an earlier connector, if outbox_adopt took it over together with that
 --   connector's slot. Other programs may need the updates and deletes that this publication includes, so outboxctl neither
 --   restricts the publication to inserts nor drops it.
@@ -884,7 +895,7 @@ EXECUTE pg_catalog.replace($source$
 --
 -- - "id" is sent with each replayed event, in the record header outboxReplayId.
 -- - "for_consumer" names the one consumer that is to apply the events again. The inboxes of other consumers skip a replayed
---   event as a duplicate. If the column is NULL, no consumer is exempt from that check for duplicates.
+--   event as a duplicate. If the column is NULL, every inbox that has already recorded the event skips it.
 -- - "events" is the number of events that were selected for the replay, and "sent" is the number that have been handed to
 --   the relay. If "sent" is lower in a completed replay, the remaining events were deleted from the outbox before the
 --   replay reached them.
@@ -939,9 +950,10 @@ COMMENT ON TABLE outbox_unmarked IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Holds the state of spilling for each slot whose connector can send spilled events. The connector OutboxCdcSource creates
--- the row through outbox_cdc_spill_reader, and "outboxctl spill" updates it. The spilled changes themselves are in
--- outbox_held. Each has a negative sequence number there, in the column "place".
+-- Holds the state of spilling for each slot whose connector can send spilled events. To "spill" is to move changes out of a
+-- stalled slot into a table, so that the slot can release WAL. The connector OutboxCdcSource creates a slot's row through
+-- outbox_cdc_spill_reader, and "outboxctl spill" updates it. The spilled changes themselves are in outbox_held. Each has a
+-- negative sequence number there, in the column "place".
 --
 -- A "session" is one connection of the connector to the slot. The columns are:
 --
@@ -964,8 +976,8 @@ EXECUTE pg_catalog.replace($source$
 -- - system_identifier identifies the PostgreSQL cluster on which the latest session began.
 -- - inherited_place is the place of the last change that was spilled before the database moved to another cluster. It
 --   matters only after such a move. The connector normally compares LSNs to decide whether a change comes before or after a
---   fallback row. That comparison does not work for the changes up to this place, because their LSNs belong to the old
---   cluster's WAL.
+--   fallback row, which is an event that it reads from the outbox table instead of the slot. The comparison does not work
+--   for the changes up to this place, because their LSNs belong to the old cluster's WAL.
 CREATE TABLE outbox_spills (
   slot_name text PRIMARY KEY,
   relay_session uuid,
@@ -1503,7 +1515,8 @@ COMMENT ON FUNCTION outbox_generate_functions(outbox_registry) IS 'Private: part
 -- Changes an outbox's constraints on the headers and the payload's size, so that they allow binary payloads and tombstones.
 -- outbox_generate_functions calls this function. The function edits the existing conditions, so a size limit that the user
 -- has changed is kept. Every existing row meets the relaxed conditions. The new constraints are therefore added as NOT
--- VALID, which avoids a needless scan of the table.
+-- VALID, which avoids a needless scan of the table. The exception is an empty table that is not partitioned, which gets
+-- valid constraints.
 --
 -- ALTER TABLE needs an exclusive lock, and writers queue behind a request for that lock. To keep their wait short, the
 -- function takes two locks, one after the other:
@@ -1621,11 +1634,15 @@ EXECUTE pg_catalog.replace($source$
 -- outbox's row in outbox_registry. outbox_generate_functions calls this function.
 --
 -- <table>_append implements the write mode RETAINED, and always writes rows that stay in the table. <table>_write
--- implements TRANSIENT, and <table>_emit implements WAL_MESSAGE. These two functions use their own mode only if the relay
--- can read events in that mode. What they write therefore depends on the registry:
+-- implements TRANSIENT, which inserts a row and deletes it at once. <table>_emit implements WAL_MESSAGE, which writes a
+-- logical decoding message.
+--
+-- <table>_write and <table>_emit use their own mode only if the relay can read events in that mode. What they write
+-- therefore depends on the registry:
 --
 -- - With a polling relay, they write rows that stay in the table.
--- - If a CDC relay and a polling relay have both registered (entry.relay is 'switching'), they write fallback rows.
+-- - If a CDC relay and a polling relay have both registered (entry.relay is 'switching'), they write fallback rows. A
+--   fallback row stays in the table, and is listed in outbox_fallback so that a CDC relay reads it from the table.
 -- - If the slot has been dropped on purpose (entry.retired_after is set), they also write fallback rows.
 -- - In all other cases, they first check that the outbox's slots work. If the slots work, each function writes in its own
 --   mode. If not, it writes fallback rows.
@@ -1638,8 +1655,8 @@ EXECUTE pg_catalog.replace($source$
 -- - The table's constraints use only columns that a message also contains. A message could not be checked against a
 --   constraint on any other column.
 --
--- A partitioned outbox gets no <table>_write. Under SERIALIZABLE, that function uses ctid to delete the rows that it has
--- just inserted, and a ctid is not unique across partitions.
+-- A partitioned outbox gets no <table>_write. In some cases, such as under SERIALIZABLE, that function uses ctid to delete
+-- the rows that it has just inserted, and a ctid is not unique across partitions.
 --
 -- The check of the slots reads each slot's statistics. By default, a long transaction would keep seeing the statistics as
 -- it first read them. To prevent that, <table>_write and <table>_emit set stats_fetch_consistency to none on PostgreSQL 15
@@ -1809,7 +1826,7 @@ EXECUTE pg_catalog.replace($source$
 -- content. The write function <table>_emit writes a logical decoding message, which PostgreSQL does not check against the
 -- table's constraints. <table>_emit therefore checks the event itself, and uses this function to raise the error.
 --
--- <table>_emit checks and writes an event in one expression of this form:
+-- The overload of <table>_emit that takes arrays checks and writes each event in one expression of this form:
 --   coalesce(outbox_refuse_null(...), outbox_refuse(...), <write the message>)
 --
 -- If a required column is NULL, <table>_emit passes that column's name as null_column, and this function raises the error.
@@ -1968,25 +1985,28 @@ EXECUTE pg_catalog.replace($source$
 -- - __connect.outbox.payload marks a binary payload or a tombstone. An event with an envelope is always marked as binary,
 --   even if its actual payload is JSON.
 --
+-- The function first prepares three fragments of the body:
+--
+-- - has_escape is a condition that finds a Unicode escape in the text of the headers. Searching that text is cheaper than
+--   parsing it as JSON. So the body first searches the text for the name of a reserved header, and parses the JSON if it
+--   finds the name. However, JSON can spell any character of a name as an escape, and the search would miss such a name.
+--   The body therefore also parses the headers if has_escape is true.
+-- - check_size checks the size of an envelope that contains a JSON payload. The table's default constraint on the size is
+--   not enough for such a row. The row is marked as binary, so the constraint would apply the higher limit that is meant
+--   for binary payloads in Base64. The fragment is empty if the table does not have the default constraint.
+-- - refuse_binary refuses each event that has the header __connect.outbox.payload. The fragment is empty if the outbox
+--   accepts binary payloads and tombstones.
+--
 -- The generated body takes these steps:
 --
 -- 1. It refuses a read-only transaction, which includes every transaction on a standby. The check is needed because
 --    PostgreSQL itself would allow a logical decoding message (a WAL message) in a read-only transaction.
 -- 2. It checks that its six array arguments have the same length, and replaces each NULL among the IDs with a new ID.
--- 3. It refuses an explicit topic that the relay does not list. It removes the header __connect.outbox.topic, so that the
---    header is not stored.
--- 4. If an envelope contains a JSON payload, the body checks the payload's size (check_size). The table's default
---    constraint on the size is not enough here. The event is marked as binary, so the constraint would apply the higher
---    limit that is meant for binary payloads in Base64.
--- 5. If the outbox does not accept binary payloads and tombstones, the body refuses each event that has the header
---    __connect.outbox.payload (refuse_binary).
--- 6. It runs the code in "statements". That code can rely on six arrays of the same length, no NULL among the IDs, and no
+-- 3. For each event with an explicit topic, it checks that the relay lists the topic, and runs check_size. It then removes
+--    the header __connect.outbox.topic, so that the header is not stored.
+-- 4. It runs refuse_binary.
+-- 5. It runs the code in "statements". That code can rely on six arrays of the same length, no NULL among the IDs, and no
 --    header that names a topic.
---
--- Parsing the JSON of the headers costs more than searching their text. So steps 3 and 5 first search the text for the name
--- of the header that they need, and parse the JSON if they find that name. However, JSON can spell any character of a name
--- as a Unicode escape, and the search would miss such a name. The body therefore also parses the headers if they contain
--- such an escape (has_escape).
 --
 -- The tools of earlier releases find an outbox by searching the source of its write functions for the following text, so
 -- the generated body must keep it: "coalesce(given.id, SCHEMA.outbox_uuidv7()".
@@ -2133,9 +2153,9 @@ EXECUTE pg_catalog.replace($source$
 --    message would therefore have the same LSN as the message. If the transaction also set a savepoint between the two,
 --    PostgreSQL could decode them in either order. The separating record gives the row a higher LSN than the message. To
 --    write that record, which no slot decodes, the statements call setval on the sequence outbox_separator.
--- 4. They store a safety copy of each event, if copies are needed. Before these statements run, the write function checks
---    the outbox's slots, and stores in a custom PostgreSQL setting whether copies are needed. The variable copy_setting
---    holds the name of that setting.
+-- 4. They store a safety copy of each event, if copies are needed. The event can be restored from that copy if the slot is
+--    lost. Before these statements run, the write function checks the outbox's slots, and stores in a custom PostgreSQL
+--    setting whether copies are needed. The variable copy_setting holds the name of that setting.
 --
 -- Two details make the statements cheaper:
 -- - The row form assigns the result of emitting the message to an unused variable. It avoids PERFORM, which would start the
@@ -2457,8 +2477,9 @@ EXECUTE pg_catalog.replace($source$
 -- Returns the statements with which <table>_write and <table>_emit check the outbox's slots before they write.
 -- outbox_generate_writers calls this function, and "parts" has the values for the {{placeholders}}.
 --
--- If a slot does not work, no relay would find the events in the WAL. The statements then write the events as fallback
--- rows, and return. If every slot works, the statements decide whether to store safety copies.
+-- If a slot does not work, no relay would find the events in the WAL. The statements then leave the events in the outbox
+-- table as "fallback rows", and return. If every slot works, the statements decide whether to store safety copies, from
+-- which the events can be restored if a slot is lost later.
 --
 -- The block under IF false never runs. It only keeps the names of the slots and publications in the write function's
 -- source, where outboxctl finds them if the registry has been truncated.
@@ -2610,9 +2631,9 @@ EXECUTE pg_catalog.replace($source$
 --
 -- The statements form one IF with three branches. Each branch inserts the rows and deletes them again:
 --
--- 1. The first branch (with_copies) also stores a safety copy of each event. Before these statements, the write function
---    checks the slots and decides whether copies are needed. It stores that decision in the PostgreSQL setting that
---    copy_setting names, and the branch runs if that setting is true.
+-- 1. The first branch (with_copies) also stores a safety copy of each event, from which the event can be restored if the
+--    slot is lost. Before these statements, the write function checks the slots and decides whether copies are needed. It
+--    stores that decision in the PostgreSQL setting that copy_setting names, and the branch runs if that setting is true.
 -- 2. The second branch runs under SERIALIZABLE, and deletes the rows by ctid. Deleting by ID would take a predicate lock on
 --    a page of the primary key's index, which makes concurrent writers fail with serialization errors.
 -- 3. The third branch runs at the other isolation levels, and deletes the rows by ID. A delete through the index lets
@@ -2998,10 +3019,12 @@ COMMENT ON FUNCTION outbox_adoption_bypass(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the names of the columns that the trigger on an adopted table reads when it forwards a row to the outbox. These
--- are the columns that supply the event's fields and headers, and the columns in the condition that selects the rows to
--- send (the argument "waiting" of outbox_adopt). The result is used to generate the trigger, to notice a renamed or dropped
--- column, and to recognize a table that may have replaced the adopted table.
+-- Returns the names of the columns that the trigger on an adopted table reads. An adopted table is an application's own
+-- table whose inserts a trigger forwards to an outbox.
+--
+-- The trigger reads the columns that supply the event's fields and headers, and the columns in the condition that selects
+-- the rows to send (the argument "waiting" of outbox_adopt). The result is used to generate the trigger, to notice a
+-- renamed or dropped column, and to recognize a table that may have replaced the adopted table.
 CREATE FUNCTION outbox_adoption_columns(adoption outbox_adoptions) RETURNS text[]
 LANGUAGE sql IMMUTABLE
 SET search_path = pg_catalog, pg_temp
@@ -3418,7 +3441,9 @@ COMMENT ON FUNCTION outbox_adoption_of(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the columns of an adopted table, except those that supply a field of the event, such as the ID or the payload.
+-- Returns the columns of an adopted table, except those that supply a field of the event, such as the ID or the payload. An
+-- adopted table is an application's own table whose inserts a trigger forwards to an outbox.
+--
 -- outbox_adopt searches the result for columns that may decide whether, when or in which order the table's rows have to be
 -- sent. Examples are a status and a sequence number.
 --
@@ -3467,11 +3492,14 @@ $source$, 'outbox_home', home);
 EXECUTE pg_catalog.replace($source$
 -- Guesses which columns of an application's table may decide whether a row is "waiting", which means that the row still has
 -- to be sent. If there are such columns, outbox_adopt asks the operator for the condition that selects the waiting rows.
+-- outbox_adopt sets up an "adoption", in which a trigger forwards the table's rows to an outbox.
 --
 -- The "marker" is the column that is set when a row has been published. A row is "marked" if that column is set, and
 -- "unmarked" if it is not.
 --
--- The function considers only the columns that do not supply a field of the event. It returns such a column in these cases:
+-- The function considers only the columns that do not supply a field of the event. Among those, it skips the columns that
+-- are filled from a sequence or with a transaction ID, and the timestamps whose name suggests a due time. It returns a
+-- remaining column in these cases:
 -- 1. The column's name suggests a state, as "status" or "cancelled" does.
 -- 2. The table's definition suggests a state. Either a check constraint mentions both the column and the marker, or a check
 --    constraint lists the column's allowed values, or the WHERE clause of a partial index mentions the column.
@@ -3480,10 +3508,10 @@ EXECUTE pg_catalog.replace($source$
 --    all marked rows have the same short value in the column, and no unmarked row has that value.
 -- 4. The column is a boolean or an enum, and is not sent as a header.
 --
--- Before the adoption, the application's previous relay has published the table's rows. That relay may keep track of its
--- attempts in further columns, such as the last error or a lock. The function ignores those columns, because they do not
--- say whether a row is waiting. A column that counts the attempts is an exception, because the previous relay may give up
--- on a row after some number of attempts. The function returns that column if an unmarked row in the sample has three or
+-- Before the adoption, another program, the "previous relay", has published the table's rows. That relay may keep track of
+-- its attempts in further columns, such as the last error or a lock. The function ignores those columns, because they do
+-- not say whether a row is waiting. A column that counts the attempts is an exception, because the previous relay may give
+-- up on a row after some number of attempts. The function returns that column if an unmarked row in the sample has three or
 -- more attempts.
 --
 -- The result has a row for each column found:
@@ -3741,8 +3769,8 @@ COMMENT ON FUNCTION outbox_report_adoption(outbox_adoptions) IS 'Private: part o
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the OIDs of a table and of its partitions at all levels. The checks of outbox_adopt use it to include the
--- triggers, indexes and constraints of the partitions.
+-- Returns the OIDs of a table and of its partitions at all levels. Child tables that use plain inheritance are included
+-- too. The checks of outbox_adopt use this function to include the triggers, indexes and constraints of the partitions.
 CREATE FUNCTION outbox_adoption_tables(source regclass) RETURNS oid[]
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4062,8 +4090,8 @@ EXECUTE pg_catalog.replace($source$
 -- - unsent: some rows should have been forwarded, but were not.
 --
 -- The result also includes the findings of outbox_adoption_findings, which repeats the checks of outbox_adopt. Findings
--- about the order of rows are left out. The "backlog" consists of the rows that were still unsent when outbox_adopt ran.
--- The order matters only for sending that backlog, and the backlog has already been sent.
+-- about the order of rows are left out. The order matters only for the "backlog", which consists of the rows that were
+-- still unsent when outbox_adopt ran. The backlog has already been sent.
 CREATE FUNCTION outbox_check_adoptions() RETURNS TABLE(source_table regclass, rule text, problem text, hint text)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4215,8 +4243,8 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Counts the rows of an adopted table that have yet to be forwarded to the outbox ("unsent"), and all rows of that table
--- ("total"). outbox_adopt uses the counts to plan and report an adoption, and outbox_check_adoptions uses them to find rows
--- that were missed.
+-- ("total"). An adopted table is an application's own table whose inserts a trigger forwards to an outbox. outbox_adopt
+-- uses the counts to plan and report an adoption, and outbox_check_adoptions uses them to find rows that were missed.
 CREATE FUNCTION outbox_count_unsent(adoption outbox_adoptions, OUT unsent bigint, OUT total bigint)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4306,8 +4334,8 @@ EXECUTE pg_catalog.replace($source$
 -- before outbox_adopt ran.
 --
 -- 1. The function locks the table, and drops the triggers and functions that outbox_adopt has generated. The application
---    may have renamed the adopted table and given its name to a new table. The triggers are then still on the old table.
---    The function therefore finds the triggers by their trigger function, and not by their table.
+--    may have replaced the adopted table, by renaming it and giving its name to a new table. The triggers are then still on
+--    the replaced table. The function therefore finds the triggers by their trigger function, and not by their table.
 -- 2. It empties the adoption's queue. Until an adoption has finished, its trigger stores new events in
 --    outbox_adoption_queue instead of the outbox. outbox_adoption_hand_back removes the queued events that the previous
 --    relay can still send. The remaining events are written to the outbox.
@@ -4468,9 +4496,10 @@ COMMENT ON FUNCTION outbox_is_forwarded(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records that rows of an adopted table have been forwarded to the outbox, by listing their IDs in outbox_adoption_rows.
--- Some adoptions record this in the adopted table itself, by setting a column that marks the row as published. outbox_adopt
--- uses this function for the adoptions that do not.
+-- Records that rows of an adopted table have been forwarded to the outbox, by listing their IDs in outbox_adoption_rows. An
+-- adopted table is an application's own table whose inserts a trigger forwards to an outbox. outbox_adopt uses this
+-- function if it does not mark the forwarded rows as published in the adopted table itself. It also uses the function to
+-- list the rows that it treats as already sent.
 --
 -- Each entry of the list also gets a fingerprint, which consists of hashes of the row's content. If the application later
 -- reuses the ID for another event, the fingerprint tells the two events apart.
@@ -4829,8 +4858,9 @@ COMMENT ON FUNCTION outbox_merge_headers(text, jsonb) IS 'Private: part of outbo
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Makes one attempt to lock a table against writers, and returns whether it got the lock. outbox_adopt calls it in a loop
--- while a table is being adopted. outbox_end_adoption and outbox_await_writers call it too.
+-- Makes one attempt to lock a table against writers, and returns whether it got the lock. outbox_adopt calls this function
+-- in a loop while it adopts an application's table, that is, while it sets up a trigger that forwards the table's inserts
+-- to an outbox. outbox_end_adoption and outbox_await_writers call this function too.
 --
 -- 1. The function takes a SHARE UPDATE EXCLUSIVE lock. That lock blocks no writer, and makes PostgreSQL cancel an
 --    autovacuum of the table.
@@ -5140,7 +5170,8 @@ $function$;
 COMMENT ON FUNCTION outbox_template_backlog(outbox_adoptions) IS 'Private: part of outbox_adopt.';
 
 -- Makes the outbox use the previous relay's slot and publication, and adds the outbox and outbox_heartbeat to that
--- publication. The function does nothing if the outbox is sharded, or has a relay or a slot of its own.
+-- publication. The function does nothing if the outbox is sharded, is read by a polling relay, or already uses another
+-- slot.
 --
 -- Up to PostgreSQL 17, decoding fails at a change that was written before the publication existed. outbox_slot_check
 -- therefore needs proof that a slot can be decoded with its publication. The caller, outbox_queue_backlog, has just decoded
@@ -5179,21 +5210,20 @@ COMMENT ON FUNCTION outbox_take_slot(outbox_adoptions) IS 'Private: part of outb
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Moves the rows that wait in outbox_adoption_held to outbox_adoption_queue, and returns the number of queued events.
--- outbox_queue_backlog and outbox_adoption_step call this function while the procedure outbox_adopt runs. That procedure
--- adopts an application's table, which means that a trigger forwards the table's inserts to an outbox. Until an adoption
--- has finished, its events wait in outbox_adoption_queue.
+-- Queues the events for the rows that an adopted table's trigger could not forward, and returns the number of queued
+-- events. An adopted table is an application's own table whose inserts a trigger forwards to an outbox. The procedure
+-- outbox_adopt sets up the adoption, and calls this function through outbox_queue_backlog and outbox_adoption_step. Until
+-- the adoption has finished, its events are queued in the table outbox_adoption_queue.
 --
--- If the trigger cannot forward a row, it stores a JSON copy of the row in outbox_adoption_held. There are two kinds of
--- copy:
+-- If the trigger cannot forward a row, it stores a JSON copy of the row in outbox_adoption_held. That happens in two cases:
 -- - An inserted row does not fit the mapping from the table's columns to the fields of an event, for example because a
 --   column was renamed. The table's columns may change again before this function runs. Such a change affects the row in
 --   the adopted table, but not the JSON copy. This function therefore reads the row from the adopted table, and uses the
 --   copy only if the row has been deleted.
 -- - An updated row describes a different event than before, or does not fit the mapping. The operator decides whether
 --   updates are sent, with the argument send_updates of outbox_adopt. If send_updates is true, this function queues the
---   updated row as a new event. If send_updates is false, the function only deletes the copy. If the operator has not
---   decided yet, the copy stays in outbox_adoption_held.
+--   updated row as a new event. If send_updates is false, the function only deletes the copy. If send_updates is NULL, the
+--   operator has not decided yet, and the update stays held in outbox_adoption_held.
 CREATE FUNCTION outbox_queue_held(adoption outbox_adoptions) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -5519,7 +5549,8 @@ EXECUTE pg_catalog.replace($source$
 --    listed. An update that moves a row to another partition fires the trigger twice, first for DELETE and then for INSERT.
 --    The first call passes the array to the second in a transaction-local setting, so that the second call can treat the
 --    insert as an update.
--- 6. It decides whether to send the row, by the rules below.
+-- 6. It decides whether to send the row, by the rules below. If send_updates is NULL, an update that changes the row's
+--    event but is not sent can be stored in outbox_adoption_held.
 -- 7. It writes the event to the outbox. While the adoption is unfinished, it writes the event to outbox_adoption_queue
 --    instead, and neither marks nor lists the row. outbox_adopt marks or lists the row later, when it moves the event from
 --    the queue to the outbox.
@@ -5880,12 +5911,13 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns the tables of a publication that look like the outbox of another relay, such as Debezium, and that outbox_adopt
--- has not adopted. Our connector would skip the events of such a table, so outbox_takeover_problem and
--- outbox_report_adoption report it.
+-- has not adopted. To adopt a table is to make a trigger forward its inserts to an outbox of Outbox Connect. The connector
+-- OutboxCdcSource would skip the events of a table that is not adopted, so outbox_takeover_problem and
+-- outbox_report_adoption report these tables.
 --
 -- A table looks like an outbox if it has the columns aggregateid and payload, ignoring case and underscores. The function
--- leaves out our own outboxes, which it recognizes by their identity column "position", and our table
--- outbox_adoption_queue.
+-- leaves out the outboxes of Outbox Connect, which it recognizes by their identity column "position". It also leaves out
+-- the table outbox_adoption_queue.
 CREATE FUNCTION outbox_unadopted_tables(publication text) RETURNS SETOF regclass
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -5905,15 +5937,19 @@ COMMENT ON FUNCTION outbox_unadopted_tables(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Moves the bookmarks of a slot's outboxes forward. The connector OutboxCdcSource calls this function with each heartbeat,
--- through outbox_cdc_register.
+-- Moves the bookmarks of a slot's outboxes forward. A "bookmark" is a stored point at which a repeated index search can
+-- start (see the table outbox_bookmarks). Without it, each search would have to step over the dead index entries of
+-- delivered events. The connector OutboxCdcSource calls this function with each heartbeat, through outbox_cdc_register.
 --
--- Several searches run repeatedly, such as the search for an outbox's first held event. A search that started at the
--- beginning of its index would have to step over the dead entries of delivered events each time. A "bookmark" stores the
--- point at which the next search can start instead (see the table outbox_bookmarks).
+-- There are searches for four kinds of events:
+-- - Fallback rows stay in the outbox table because the slot cannot deliver them. The relay reads them from that table.
+-- - Missed rows are unpublished outbox rows that the slot may never have seen, and that the relay will not send.
+-- - Held events wait in the table outbox_held, because the relay cannot send them yet.
+-- - Spilled events wait in outbox_held too. The command outboxctl spill has moved them there from a stalled slot.
 --
--- 1. For each outbox, the function moves the bookmark of the search for fallback rows. Each shard has its own bookmark for
---    that search.
+-- The function takes these steps:
+-- 1. For each outbox, it moves the bookmark of the search for fallback rows. Each shard has its own bookmark for that
+--    search.
 -- 2. It moves the outbox's other bookmarks, which belong to the searches for missed rows, held events and spilled events.
 --    The connectors of all shards share these bookmarks. Each connector tries to take an advisory lock for the outbox, and
 --    skips this step if another connector holds that lock.
@@ -5993,8 +6029,9 @@ EXECUTE pg_catalog.replace($source$
 -- Moves the starting point of a shard's search for fallback rows past the rows that have been delivered.
 -- outbox_advance_bookmarks and outbox_polling_register call this function.
 --
--- Each fallback row has a "flag", which is a row of outbox_fallback that holds an LSN. The flag is deleted after the
--- fallback row has been delivered. The search for a shard's flags starts at a stored LSN, the shard's "bookmark".
+-- A fallback row is an event that stays in the outbox table because the slot cannot deliver it. Each fallback row has a
+-- "flag", which is a row of outbox_fallback that holds an LSN. The flag is deleted after the fallback row has been
+-- delivered. The search for a shard's flags starts at a stored LSN, the shard's "bookmark".
 --
 -- The search would miss a flag below the bookmark, so the bookmark must not pass a flag that a writer has yet to commit. An
 -- LSN is called "settled" if no writer can still commit a flag below it. The function recognizes a settled LSN by the locks
@@ -6070,13 +6107,16 @@ EXECUTE pg_catalog.replace($source$
 -- 2. It returns if the database has a transaction that is prepared for two-phase commit. When a transaction is prepared,
 --    its locks change their holder. A listed writer could thus seem to have ended, although it has not committed.
 -- 3. If the list is empty, the last position is settled. Otherwise, the function stores the last position together with the
---    list. The stored position is settled as soon as a later call finds that all listed transactions have ended.
+--    list. Later calls keep that stored position and list until all listed transactions have ended. The stored position is
+--    then settled.
 -- 4. If a position is settled, the function scans for the first unpublished row. It moves the bookmark to that row, or to
 --    just after the settled position, whichever is lower.
 --
 -- The scan of step 4 normally starts at the bookmark, so it misses an earlier row that someone has marked as unpublished
 -- again. To find such a row, the relay treats the bookmark as expired every 10 minutes (see outbox_bookmark). The scan then
 -- starts at the beginning of the outbox.
+--
+-- The function does nothing unless the isolation level is READ COMMITTED.
 CREATE FUNCTION outbox_advance_waiting_bookmark(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
@@ -6168,9 +6208,10 @@ COMMENT ON FUNCTION outbox_bookmark(text, text, text, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the LSN at which a search for a shard's fallback rows can start. Each fallback row has an entry in the table
--- outbox_fallback. That entry is called a flag, and holds an LSN. The search reads the flags in the order of their LSNs.
--- outbox_next_flags, outbox_count_fallback and outbox_prune_polled_flags call this function.
+-- Returns the LSN at which a search for a shard's fallback rows can start. A fallback row is an event that stays in the
+-- outbox table because the slot cannot deliver it. Each fallback row has an entry in the table outbox_fallback. That entry
+-- is called a flag, and holds an LSN. The search reads the flags in the order of their LSNs. outbox_next_flags,
+-- outbox_count_fallback and outbox_prune_polled_flags call this function.
 --
 -- outbox_advance_flag_bookmark stores an LSN below which the shard had no flags when that LSN was stored. This LSN is
 -- called the shard's bookmark, and it is normally the result. The bookmark cannot be used if, for example, it has expired,
@@ -6193,13 +6234,14 @@ COMMENT ON FUNCTION outbox_first_flag(regclass, integer, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the commit time at which a search of the table outbox_held can start. The search is for the events that belong to
--- the given outbox and have the given state. None of those events was committed before the returned time. By starting at
--- that time, the search skips the dead index entries of delivered events. outbox_count_held, outbox_oldest_held and
--- outbox_held_problem call this function.
+-- Returns the commit time at which a search of the table outbox_held can start. That table stores ("holds") the events that
+-- the CDC relay cannot send yet. The search is for the events that belong to the given outbox and have the given state.
+-- None of those events was committed before the returned time. By starting at that time, the search skips the dead index
+-- entries of delivered events. outbox_count_held, outbox_oldest_held and outbox_held_problem call this function.
 --
 -- The time comes from a "bookmark", which is a starting point that outbox_advance_held_bookmark has stored. Each outbox has
--- one bookmark for the state "spilled", and one for all other states.
+-- one bookmark for the state "spilled", and one for all other states. An event is spilled if it was moved into the table so
+-- that the slot could release its WAL.
 --
 -- The result is -infinity if the search has to start at the beginning. That is the case if there is no bookmark, or if the
 -- function outbox_bookmark rejects the bookmark. For example, it rejects a bookmark if events have been added since the
@@ -6220,9 +6262,11 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Finds a slot's first spilled event in the table outbox_held, and returns the value of its column "place". The result is
--- NULL if the slot has no spilled events. The column numbers the events in the order in which the slot delivered them, and
--- is negative for spilled events. outbox_advance_bookmarks, outbox_cdc_spill_state and outbox_cdc_spill_reader call this
--- function.
+-- NULL if the slot has no spilled events. A spilled event is one that outboxctl spill has moved from a stalled slot into
+-- that table.
+--
+-- The column "place" numbers the events in the order in which the slot delivered them, and is negative for spilled events.
+-- outbox_advance_bookmarks, outbox_cdc_spill_state and outbox_cdc_spill_reader call this function.
 --
 -- Delivered events are deleted from the table, but leave dead entries at the start of its index. To let the search skip
 -- those entries, outbox_advance_bookmarks stores a place at which the search can start. That stored place is called a
@@ -6250,7 +6294,8 @@ EXECUTE pg_catalog.replace($source$
 -- that the search starts at the beginning:
 -- - The outbox is not polled.
 -- - The owner of this function does not have the privileges of the outbox's owner.
--- - outbox_bookmark returns no bookmark, for example because the bookmark has expired or its basis (see below) has changed.
+-- - outbox_bookmark returns no bookmark, for example because the bookmark has expired, or because unpublished rows may have
+--   appeared before it (see outbox_waiting_basis below).
 -- - The bookmark is higher than the position that the next row will get. Someone has then set the sequence for "position"
 --   back, so new rows would appear before the bookmark.
 CREATE FUNCTION outbox_first_waiting(outbox regclass) RETURNS bigint
@@ -6280,8 +6325,9 @@ COMMENT ON FUNCTION outbox_first_waiting(regclass) IS
 -- bookmark is ignored if the current basis differs from the stored one. The basis has three parts:
 -- - The file node of the outbox, which changes when the table is truncated or rewritten.
 -- - The file node of the sequence for "position", which changes when the sequence is restarted.
--- - The result of outbox_flag_basis, which changes when events are restored from safety copies. That matters because
---   restored events get low positions. The two arguments -1 make outbox_flag_basis cover all shards.
+-- - The result of outbox_flag_basis, which changes when recovery restores undelivered events to the outbox table, for
+--   example after the loss of a slot. That matters because restored events get low positions. The two arguments -1 make
+--   outbox_flag_basis cover all shards.
 CREATE FUNCTION outbox_waiting_basis(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -6294,17 +6340,19 @@ COMMENT ON FUNCTION outbox_waiting_basis(regclass) IS 'Private: the basis of the
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns a shard's "basis", which is a value that changes whenever the shard may have received an old fallback row.
--- outbox_first_flag, outbox_advance_flag_bookmark and outbox_waiting_basis call this function. It returns NULL on a
--- standby, which cannot read the unlogged table outbox_bookmarks.
+-- Returns a value that shows whether the stored starting point of a shard's search for fallback rows is still valid. This
+-- value is called the "basis". outbox_first_flag, outbox_advance_flag_bookmark and outbox_waiting_basis call this function.
+-- It returns NULL on a standby, which cannot read the unlogged table outbox_bookmarks.
 --
--- Each fallback row is marked by a "flag", which is a row of outbox_fallback that holds an LSN. The search for a shard's
--- flags starts at a stored LSN, the shard's "bookmark". The search would miss a flag that is later added below the
--- bookmark. The bookmark is therefore stored together with the basis, and is ignored once the basis has changed.
+-- A fallback row is an event that stays in the outbox table because the slot cannot deliver it. Each fallback row is marked
+-- by a "flag", which is a row of outbox_fallback that holds an LSN. The search for a shard's flags starts at a stored LSN,
+-- the shard's "bookmark". The search would miss a flag that is later added below the bookmark. The bookmark is therefore
+-- stored together with the basis, and is ignored once the basis has changed.
 --
 -- The basis changes as follows:
--- 1. A transaction writes a flag with an old LSN. That happens only when an event is restored from a safety copy, or when
---    outbox_cdc_register renumbers the flags that come from another server.
+-- 1. A transaction writes a flag with an old LSN. That happens when recovery restores an undelivered event to the outbox
+--    table, either from a slot or from the event's copy in outbox_copies. It also happens when outbox_cdc_register
+--    renumbers the flags that come from another server.
 -- 2. The same transaction calls outbox_void_flag_bookmarks, which stores a new random value for the affected shard.
 -- 3. This function concatenates the random values of the outbox's shards, so its result changes.
 --
@@ -6336,6 +6384,9 @@ EXECUTE pg_catalog.replace($source$
 -- "basis". The functions that read or move the table's bookmarks call this function, to find out whether a bookmark is out
 -- of date.
 --
+-- outbox_held stores two kinds of event. A "held" event is one that the CDC relay cannot send yet. A "spilled" event is one
+-- that outboxctl spill has moved out of a stalled slot, to release WAL.
+--
 -- Some queries repeatedly scan an index of outbox_held for the first held or spilled event, for example in the order of
 -- commit time. Delivered events leave dead entries at the start of the index. A "bookmark" stores a point after those dead
 -- entries, at which the next scan can start. However, the scan would then miss an event that is later added before that
@@ -6349,9 +6400,9 @@ EXECUTE pg_catalog.replace($source$
 -- - The sum of last_place over all slots. The column outbox_held.place numbers a slot's events in order, and last_place is
 --   the last number that the slot has used. Each added event takes a new number, and so changes the sum.
 --
--- The basis does not change when a stored event gets another state, for example when a parked event is queued for a retry.
--- Such a change cannot put the event before a bookmark, because the event keeps its commit time, and never changes from
--- held to spilled or back.
+-- The basis does not change when a stored event gets another state, for example when an event that has failed is queued for
+-- a retry. Such a change cannot put the event before a bookmark, because the event keeps its commit time, and never changes
+-- from held to spilled or back.
 CREATE FUNCTION outbox_held_basis(is_spilled boolean) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -6429,9 +6480,10 @@ EXECUTE pg_catalog.replace($source$
 -- Makes the next search for a shard's fallback rows start at the beginning. If the argument "shards" is 0, the call applies
 -- to all shards of the outbox.
 --
--- Each fallback row is marked by a "flag", which is a row of outbox_fallback that holds an LSN. The search for flags
--- normally starts at a stored LSN, the shard's "bookmark", and would miss a flag with a lower LSN. outbox_restore_shard and
--- outbox_cdc_register can write flags below the bookmark, so they call this function afterwards.
+-- A fallback row is an event that stays in the outbox table because the slot cannot deliver it. Each fallback row is marked
+-- by a "flag", which is a row of outbox_fallback that holds an LSN. The search for flags normally starts at a stored LSN,
+-- the shard's "bookmark", and would miss a flag with a lower LSN. outbox_restore_shard and outbox_cdc_register can write
+-- flags below the bookmark, so they call this function afterwards.
 --
 -- The function does not change the bookmark itself. It only stores a new random value for the shard, from which
 -- outbox_flag_basis derives a string, the "basis". Each bookmark is saved together with the basis of that time. The next
@@ -6503,6 +6555,12 @@ EXECUTE pg_catalog.replace($source$
 -- each heartbeat interval. Debezium's own connector class, PostgresConnector, can call it from heartbeat.action.query, and
 -- an operator can call it manually. The argument "acknowledged" is the acknowledged time, which is the time up to which
 -- Kafka has acknowledged every record.
+--
+-- A connector may have to handle three kinds of stored events:
+-- - A safety copy is a row of outbox_copies, from which an event can be restored if the slot is lost.
+-- - A spilled event is one that "outboxctl spill" has moved from a stalled slot into outbox_held, to release WAL. To spill
+--   a slot is to move its events in this way.
+-- - A held event is one that the connector has stored in outbox_held, because it cannot send the event yet.
 --
 -- A connector tells the function what it supports through two settings of its transaction. An operator's call has neither
 -- setting.
@@ -6583,7 +6641,7 @@ EXECUTE pg_catalog.replace($source$
 -- - heartbeat: the name of the table outbox_heartbeat, if that table is in the publication.
 -- - outbox: the name of an outbox that is in the publication.
 -- - warning: a message for the connector's log about a problem of an outbox.
--- - gap: a message for the connector's log about a possible gap.
+-- - gap: a message for the connector's log about a possible gap, which means that some events may never reach Kafka.
 CREATE FUNCTION outbox_cdc_check(slot text, publication text, OUT kind text, OUT detail text) RETURNS SETOF record
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6649,15 +6707,17 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Calls outbox_cdc_confirm, which records that the connector is about to confirm an LSN to its slot. This function also
--- stores in outbox_reads how far the connector has read each outbox. If OutboxCdcSource uses probes, it calls this function
--- instead of calling outbox_cdc_confirm directly.
+-- stores in outbox_reads how far the connector has read each outbox.
+--
+-- A probe is a test row with which the connector, OutboxCdcSource, checks that inserts arrive through its slot. If the
+-- connector uses probes, it calls this function instead of calling outbox_cdc_confirm directly.
 --
 -- "outboxes" and "read_lsns" are parallel arrays. They give, for each outbox, the LSN of the newest row or probe that has
 -- arrived through the slot.
 --
 -- The function can also clear outbox_reads.lost_lsn. When the connector reports that a probe has not arrived through the
--- slot, that column is set to the current end of the WAL. While the column is set, writers store fallback rows. This
--- function clears it in two cases:
+-- slot, that column is set to the current end of the WAL. While the column is set, writers leave their events in the outbox
+-- table as fallback rows. This function clears the column in two cases:
 -- - A row or probe from that LSN or later has arrived, which shows that the slot delivers the outbox's rows again.
 -- - lost_lsn lies beyond the end of the WAL, so it must come from another server or timeline.
 CREATE FUNCTION outbox_cdc_confirm_reads(slot text, lsn pg_lsn, outboxes oid[], read_lsns pg_lsn[]) RETURNS void
@@ -6682,8 +6742,9 @@ COMMENT ON FUNCTION outbox_cdc_confirm_reads(text, pg_lsn, oid[], pg_lsn[]) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Cleans up fallback rows that the CDC relay does not have to read again. The connector OutboxCdcSource calls this function
--- when Kafka has acknowledged the rows' events, or when those events have been stored in outbox_held to be sent later.
+-- Cleans up fallback rows that the CDC relay does not have to read again. A fallback row is an event that stays in the
+-- outbox table because the slot cannot deliver it. The connector OutboxCdcSource calls this function when Kafka has
+-- acknowledged the rows' events, or when those events have been stored in outbox_held to be sent later.
 --
 -- Each fallback row has a "flag", which is a row of outbox_fallback that marks the outbox row as a fallback row. The
 -- arguments "lsns", "positions" and "ids" are parallel arrays that identify the flags. The function works in four steps:
@@ -6743,9 +6804,10 @@ COMMENT ON FUNCTION outbox_cdc_delivered(regclass, pg_lsn[], bigint[], uuid[]) I
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the oldest fallback rows that the connector of a slot has to publish, at most max_rows of them. The rows are
--- found by their flags. A flag is a row of outbox_fallback that marks an outbox row as a fallback row. Each result names
--- the outbox table, the flag's LSN, and the position and ID of the outbox row.
+-- Returns the oldest fallback rows that the connector of a slot has to publish, at most max_rows of them. A fallback row is
+-- an event that stays in the outbox table because the slot cannot deliver it. The rows are found by their flags. A flag is
+-- a row of outbox_fallback that marks an outbox row as a fallback row. Each result names the outbox table, the flag's LSN,
+-- and the position and ID of the outbox row.
 --
 -- Fallback rows have to be published before newer events, so OutboxCdcSource calls this function before it sends new
 -- changes from the slot. These calls almost never find a flag. The function therefore first checks whether outbox_fallback
@@ -6807,20 +6869,22 @@ COMMENT ON FUNCTION outbox_next_flags(regclass, integer, integer, integer) IS 'P
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns a deadline for logical decoding messages. A message counts as an event for the given slot only if it was
--- committed no later than that deadline. The check is needed because every slot receives every message, and any role can
--- write a message. The connector, outboxctl spill and the recovery of a slot call this function.
+-- Returns the latest commit time at which a logical decoding message is accepted as an event for the given slot. A writer
+-- can emit an event as such a message, instead of inserting a row. Messages have to be checked because every slot receives
+-- every message, and any role can write a message. The connector, outboxctl spill and the recovery of a slot call this
+-- function.
 --
 -- "prefix" is the message's prefix, which names a table in the form outbox.<schema>.<table>. Suppose that this table is
 -- registered with the given slot, or is in the given publication. The result is then based on the column messages_until of
 -- outbox_registry:
--- - While the relay is configured to read messages, the result is infinity, so every message counts.
+-- - While the relay is configured to read messages, the result is infinity, so every message is accepted.
 -- - If the relay is reconfigured to read no messages, the write functions stop writing them. But open transactions
 --   can still commit messages that they wrote earlier. The result is then the deadline for those commits.
--- - If the relay has never read messages, or the table is not registered, the result is 1970-01-01, so no message counts.
+-- - If the relay has never read messages, or the table is in the publication but not in the registry, the result is
+--   1970-01-01, so no message is accepted.
 --
--- If the table is neither registered with the slot nor in the publication, the result is -infinity. If the prefix names no
--- table, the result is NULL.
+-- If the table is neither registered with the slot nor in the publication, it belongs to another relay, and the result is
+-- -infinity. If the prefix names no table, the result is NULL.
 CREATE FUNCTION outbox_cdc_messages_until(slot text, publication text, prefix text) RETURNS timestamptz
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6932,15 +6996,19 @@ COMMENT ON FUNCTION outbox_cdc_probe(text, regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records that a probe did not arrive through the slot, which means that the slot may have skipped events of this outbox
--- too. OutboxCdcSource calls it. "since" describes in words the point from which rows may be missing, and becomes part of
--- the warning in step 1.
+-- Records that a probe did not arrive through the slot. A probe is a test row that the connector inserts into an outbox, to
+-- check that the slot delivers the outbox's inserts. A slot that has skipped a probe may have skipped real events too.
+--
+-- OutboxCdcSource calls this function. "since" describes in words the point from which rows may be missing, and becomes
+-- part of the warning in step 1. Steps 2 and 4 use "fallback rows", which are events that the connector reads from the
+-- outbox table instead of the slot.
 --
 -- 1. The function reports a possible gap, by storing a warning in outbox_registry. Several probes can be lost in a row,
 --    without any row or probe arriving in between. The function then keeps the first report, because that report has the
 --    earlier start of the gap.
 -- 2. It sets outbox_copying.read_from to the end of the WAL. The slot is trusted to deliver only the events after
---    read_from. The safety copies of all earlier events will therefore be restored as fallback rows.
+--    read_from. Every earlier event that has a safety copy (a backup in the table outbox_copies) will therefore be restored
+--    as a fallback row.
 -- 3. It deletes the outbox's row in outbox_marks. Housekeeping uses that row to determine which RETAINED events the slot
 --    has seen. Without the row, every event that is not marked as published counts as missed.
 -- 4. It sets outbox_reads.lost_lsn, which makes writers store fallback rows until a later row or probe has arrived through
@@ -6974,8 +7042,10 @@ EXECUTE pg_catalog.replace($source$
 -- connector reads logical decoding messages. "carries_bytes" says whether the connector can publish binary payloads and
 -- tombstones. If carries_bytes is NULL, the value that an earlier call has recorded stays unchanged.
 --
--- The steps below use three terms:
+-- The steps below use these terms:
 --
+-- - A possible gap is a warning in the view outbox_status that some events may never reach Kafka.
+-- - A fallback row is an event that stays in the outbox table because the slot cannot deliver it.
 -- - A flag is a row of outbox_fallback. It marks an outbox row as a fallback row, and holds an LSN. The relay publishes the
 --   fallback row before any change at or after that LSN.
 -- - A flag is inherited if it comes from a restored dump or an upgraded cluster. Its LSN then belongs to another WAL, and
@@ -6989,9 +7059,9 @@ EXECUTE pg_catalog.replace($source$
 --    deliver the outbox's rows. An outbox was never given a slot if it has no registered relay, its slot name is still the
 --    default "outbox", and no slot of that name exists or is recorded in outbox_slots.
 -- 2. It records a possible gap if the server has been promoted, restored or upgraded since the previous call, because each
---    of those can undo commits. It also checks whether the slot has skipped WAL that the relay never confirmed, which can
---    be a possible gap too (see outbox_note_slot_skip). It then stores the connector's publication and the server's
---    identity in outbox_slots.
+--    of those can undo commits. It can also record a possible gap if the slot has skipped WAL that the relay never
+--    confirmed (see outbox_note_slot_skip). It then stores the connector's publication and the server's identity in
+--    outbox_slots.
 -- 3. It gives new LSNs to the inherited flags. The fallback rows of those flags are older than everything in this server's
 --    WAL, so the flags get the lowest LSNs, in their existing order. Finding the inherited flags takes a scan of
 --    outbox_fallback. If that table is large, the function stores a bookmark to show that this server has examined the
@@ -7098,7 +7168,7 @@ $source$, 'outbox_home', home);
 EXECUTE pg_catalog.replace($source$
 -- Records that PostgreSQL has failed to decode a slot from its current position, confirmed_flush_lsn. OutboxCdcSource calls
 -- it after such a failure. While the slot stays at that position, outbox_slot_check reports slot_undecodable, and writers
--- store fallback rows.
+-- leave their events in the outbox table as fallback rows.
 CREATE FUNCTION outbox_cdc_undecodable(slot text) RETURNS void
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -7125,8 +7195,8 @@ EXECUTE pg_catalog.replace($source$
 -- writes a probe to provide one. due_lsn is the higher of two LSNs:
 -- - outbox_marks.noted_lsn is set while housekeeping waits to mark RETAINED rows as published. Housekeeping marks those
 --   rows only after the connector has read a later row of the same outbox.
--- - outbox_reads.lost_lsn is set if an earlier probe did not arrive. Writers then store their events as fallback rows,
---   until a later row or probe arrives through the slot.
+-- - outbox_reads.lost_lsn is set if an earlier probe did not arrive. Until a later row or probe arrives through the slot,
+--   writers store their events as fallback rows, which the connector reads from the outbox table.
 --
 -- The function ignores either LSN if it lies ahead of the current end of the WAL. Such an LSN comes from the WAL of another
 -- server or timeline.
@@ -7160,10 +7230,11 @@ EXECUTE pg_catalog.replace($source$
 -- The function checks these conditions, in the order of that procedure:
 -- 1. The old and the new number of shards differ.
 -- 2. The slots and publications of the old and the new shards work.
--- 3. The outbox has no held events, because the new shards would not send them.
+-- 3. The outbox has no held events, which are undelivered events that are stored in the table outbox_held. The connectors
+--    of the new shards would not send them.
 -- 4. No open transaction has a snapshot that is older than the new publications. A REPEATABLE READ or SERIALIZABLE
 --    transaction with such a snapshot cannot see these publications. The write functions would conclude that the
---    publications are missing, and would keep that transaction's events in the table as fallback rows.
+--    publications are missing, and would keep that transaction's rows in the outbox table instead of relying on the slots.
 -- 5. The old slots have confirmed all the WAL before the start of the new slots. The new slots cannot deliver the events in
 --    that WAL.
 -- 6. No connector is reading an old or a new slot.
@@ -7302,7 +7373,9 @@ COMMENT ON FUNCTION outbox_cluster() IS 'Part of outbox_drop_partitions.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Marks outbox rows as fallback rows, by inserting a "flag" for each of them. A flag is a row of the table outbox_fallback.
+-- Marks outbox rows as fallback rows, by inserting a "flag" for each of them. A fallback row is an event that the connector
+-- reads from the outbox table instead of the slot. A flag is a row of the table outbox_fallback.
+--
 -- The write functions call this function when the slot cannot deliver their events, and outbox_replay_unmarked calls it for
 -- rows that are to be published again. Each of the three arrays has one element for each outbox row. If "is_retained" is
 -- true, the connector marks the outbox rows as published after their delivery instead of deleting them.
@@ -7441,9 +7514,11 @@ COMMENT ON FUNCTION outbox_prove_slot(text, text, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Deletes the obsolete flags of an outbox. A flag is a row of outbox_fallback that marks an outbox row as a fallback row.
--- It is obsolete when that outbox row has been deleted or marked as published. outbox_resend calls this function after it
--- has sent the unpublished rows again.
+-- Deletes the obsolete rows of outbox_fallback that belong to an outbox. Each row of that table is called a "flag", and
+-- points to a fallback row. A fallback row is an event that stays in the outbox table because the slot cannot deliver it.
+--
+-- A flag is obsolete when its fallback row has been resent, marked as published or deleted. outbox_resend calls this
+-- function after it has resent the unpublished rows through the slot.
 CREATE FUNCTION outbox_prune_flags(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -7489,7 +7564,8 @@ EXECUTE pg_catalog.replace($source$
 -- keep the CDC relay from delivering a new event, or NULL if there is none. Operators, outboxctl and the functions for
 -- housekeeping and recovery call it.
 --
--- outbox_write tests the same conditions to decide whether it may delete its row, or must keep it as a fallback row. For
+-- The write function outbox_write tests the same conditions. If there is no problem, outbox_write deletes the row that it
+-- has just inserted, because the relay will read the insert from the WAL. Otherwise the row has to stay in the table. For
 -- speed, outbox_write does not call this function, which builds a message. The test RelayObstacleIT checks that the two
 -- functions agree.
 CREATE FUNCTION outbox_relay_obstacle(
@@ -7669,7 +7745,8 @@ EXECUTE pg_catalog.replace($source$
 -- Returns a message if a slot has skipped WAL, and NULL if it has not. The column outbox_slots.relay_lsn holds the highest
 -- LSN that the relay has confirmed. A slot has skipped WAL if its confirmed_flush_lsn is ahead of relay_lsn. That happens
 -- when the slot is recreated, or advanced by another program. This function changes nothing. The view outbox_status shows
--- the message, and outbox_note_slot_skip records the consequences of the skip, such as a possible gap.
+-- the message, and outbox_note_slot_skip records the consequences of the skip, such as a warning that events may be
+-- missing.
 --
 -- The relay may confirm an LSN while this function runs. The relay updates relay_lsn first, and then confirms the LSN to
 -- the slot. This function reads in the opposite order: the slot first, and relay_lsn second. If it sees the slot's new
@@ -7784,16 +7861,17 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Records in outbox_copying how far outboxctl spill has secured the events of a slot. The command secures an event either
--- by moving it out of the slot into a table, or by storing a safety copy of it. The function returns the column copied_lsn,
--- so that a later run of the command can continue copying from that LSN.
+-- by moving it out of the slot into a table, or by storing a safety copy of it in outbox_copies. The function returns the
+-- column copied_lsn, so that a later run of the command can continue copying from that LSN.
 --
 -- - "copied" is the new value of copied_lsn. The events of every transaction that committed before this LSN have been
 --   copied. NULL keeps the stored value.
--- - "spilled" is a point in time. Every event that was written before that time has been secured. NULL keeps the stored
---   value.
--- - "forces_copies" is whether writers have to store a safety copy of each new event. The column forced_at holds the time
---   at which they must start. A writer caches its decision about copies for one second, so the function sets forced_at one
---   second into the future. Copying is forced until Kafka has acknowledged every record up to a time after forced_at.
+-- - "spilled" is a point in time. Every event that was written before that time has been secured. The function stores it in
+--   spilled_at, unless it is NULL or earlier than the stored value.
+-- - "forces_copies", if true, makes writers store a safety copy of each new event. The column forced_at holds the time at
+--   which they must start. A writer caches its decision about copies for one second, so the function sets forced_at one
+--   second into the future. Copying stays forced until Kafka has acknowledged every record up to a time after forced_at. A
+--   call with false does not end it.
 CREATE FUNCTION outbox_cdc_secured(slot text, copied pg_lsn, spilled timestamptz, forces_copies boolean) RETURNS pg_lsn
 LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -7810,9 +7888,10 @@ COMMENT ON FUNCTION outbox_cdc_secured(text, pg_lsn, timestamp with time zone, b
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Processes the safety copies of a slot's events. The function restores one batch of copies whose events the slot has lost,
--- deletes one batch of copies whose events are delivered, and returns the two numbers. OutboxCdcSource, outboxctl spill and
--- outbox_beat call it. max_rows limits each batch, for each outbox.
+-- Restores one batch of safety copies whose events the slot has lost, and deletes one batch of copies whose events are
+-- delivered. Returns the numbers of restored and deleted copies. A safety copy is a row of outbox_copies that preserves an
+-- event in case the slot is lost. OutboxCdcSource, outboxctl spill and outbox_beat call this function. max_rows limits each
+-- batch, for each outbox.
 --
 -- Each copy has the LSN at which it was written. The function compares that LSN with two others:
 -- - The slot's restart_lsn. A transaction that wrote before restart_lsn has committed before the slot's
@@ -7821,10 +7900,11 @@ EXECUTE pg_catalog.replace($source$
 --   written at or after read_from, the event is delivered. An earlier event may have been skipped instead.
 --
 -- The function takes these steps:
--- 1. It turns the copies of the lost events into fallback rows (see outbox_restore_copies).
+-- 1. It turns the copies of the lost events into fallback rows, which the relay reads from the outbox table instead of from
+--    the slot (see outbox_restore_copies).
 -- 2. It deletes the copies from read_from up to restart_lsn, because their events are delivered.
--- 3. If the table outbox_copies is large, the function stores in outbox_bookmarks the LSN that step 2 has reached. The next
---    call starts at that LSN, so that it does not have to step over the deleted rows.
+-- 3. If step 1 has restored nothing and the table outbox_copies is large, the function stores in outbox_bookmarks the LSN
+--    that step 2 has reached. The next call starts at that LSN, so that it does not have to step over the deleted rows.
 --
 -- If the slot has been recreated, its position has advanced without any delivery, so step 2 must delete nothing. The
 -- function recognizes a recreated slot because its confirmed_flush_lsn is ahead of outbox_slots.relay_lsn, the highest LSN
@@ -7873,8 +7953,9 @@ COMMENT ON FUNCTION outbox_cdc_settle_copies(text, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the time at which the event of an outbox's oldest safety copy was written, or NULL if the outbox has no copies.
--- outboxctl status shows this time.
+-- Returns the time at which the event of an outbox's oldest safety copy was written, or NULL if the outbox has no copies. A
+-- safety copy is a row of outbox_copies from which an event can be restored if the slot is lost. outboxctl status shows the
+-- returned time.
 --
 -- Deleted copies leave entries in the index until a vacuum removes them, and a search from the start of the index would
 -- have to read all those entries. The search therefore starts at the LSN up to which outbox_cdc_settle_copies has deleted
@@ -7894,14 +7975,20 @@ COMMENT ON FUNCTION outbox_copies_since(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the time from which writers store safety copies, unless Kafka acknowledges further records before then.
--- outbox_is_copying_due and outbox_record_gap call it. "state" is the slot's row of outbox_copying. "copy_after" is the
--- delay that outbox_set_copy_after has set, or NULL for the default. The default is 30 seconds, or healthy_age if that is
--- longer. healthy_age is how old the last acknowledged time can get while the connector is healthy.
+-- Returns the time from which writers store safety copies, unless Kafka acknowledges further records before then. A safety
+-- copy lets an event be restored if the slot is lost. outbox_is_copying_due and outbox_record_gap call this function.
 --
--- The result is the last acknowledged time plus the delay. Before the first acknowledgment, the delay counts from
--- enabled_at, the time at which the rule for copying last changed. outboxctl spill can force an earlier start by setting
--- forced_at. If healthy_age is NULL, no connector deletes copies, so writers store none and the result is NULL.
+-- "state" is the slot's row of outbox_copying. The function reads these columns of the row:
+-- - acknowledged_at is the time up to which Kafka has acknowledged every record.
+-- - healthy_age is how old acknowledged_at can get while the connector is healthy. Only a connector that deletes the copies
+--   of delivered events sets this column. If it is NULL, writers store no copies, and the result is NULL.
+-- - enabled_at is the time at which healthy_age or the delay for copying last changed.
+-- - forced_at is a time from which outboxctl spill has told writers to store copies. It applies until acknowledged_at is
+--   later than forced_at.
+--
+-- "copy_after" is the delay that outbox_set_copy_after has set, or NULL for the default. The default is 30 seconds, or
+-- healthy_age if that is longer. The result is acknowledged_at plus the delay. Before the first acknowledgment, it is
+-- enabled_at plus the delay. If forced_at applies and is earlier, the result is forced_at instead.
 --
 -- PostgreSQL resolves the names in a RETURN body when the function is created. The function therefore needs no SET clause
 -- for search_path, and without such a clause PostgreSQL can inline it.
@@ -7916,11 +8003,12 @@ COMMENT ON FUNCTION outbox_copying_starts(outbox_copying, interval) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Removes the safety copies of a slot that OutboxCdcSource will not read any more. outbox_set_relay calls it when another
--- kind of relay takes over, and outbox_forget_slots calls it when the slot is dropped on purpose.
+-- Removes the safety copies of a slot that OutboxCdcSource will not read any more. A safety copy is a row of outbox_copies
+-- from which an event can be restored if the slot is lost. outbox_set_relay calls this function when another kind of relay
+-- takes over, and outbox_forget_slots calls it when the slot is dropped on purpose.
 --
 -- 1. Some copies may belong to lost events, which the slot can no longer deliver and is not known to have delivered. The
---    function turns those copies into fallback rows, so that the events are still published.
+--    function restores those events to the outbox table as fallback rows, so that the events are still published.
 -- 2. It deletes the remaining copies.
 -- 3. It deletes the slot's row in outbox_copying. Without that row, writers store no further copies for the slot.
 CREATE FUNCTION outbox_end_copying(slot text) RETURNS void
@@ -7938,13 +8026,16 @@ COMMENT ON FUNCTION outbox_end_copying(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Discards the timestamps that are stored for a slot, if any of them lies in the future. That happens when the server's
--- clock is set back. If those timestamps were kept, they would look like new progress of the relay once the clock reached
--- them. The callers are outbox_beat, which writes the connector's heartbeats, and outbox_set_copy_after.
+-- Discards a slot's timestamps from before the server's clock was set back. The function acts only if one of the slot's
+-- timestamps lies in the future. If such timestamps were kept, they would look like new progress of the relay once the
+-- clock reached them. The callers are outbox_beat, which writes the connector's heartbeats, and outbox_set_copy_after.
 --
--- The timestamps are in the slot's heartbeats, and in the slot's row of outbox_copying. That row decides when writers store
--- safety copies. With each heartbeat, the connector reports the time up to which Kafka has acknowledged every record.
--- outbox_beat stores the reported time in the row's column acknowledged_at.
+-- The timestamps are in the slot's heartbeats, and in the slot's row of outbox_copying. The function deletes the heartbeats
+-- that lie in the future, and resets the times in that row.
+--
+-- The row of outbox_copying decides when writers store safety copies, from which events can be restored if the slot is
+-- lost. With each heartbeat, the connector reports the time up to which Kafka has acknowledged every record. outbox_beat
+-- stores the reported time in the row's column acknowledged_at.
 --
 -- When this function discards the timestamps, it sets acknowledged_at to -infinity. That value has two effects:
 -- - Writers store a safety copy of every event, as they do whenever acknowledged_at is too old.
@@ -7965,8 +8056,11 @@ COMMENT ON FUNCTION outbox_forget_future_times(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns whether any outbox that a slot serves has a safety copy. The copies of the outbox's other shards count too.
--- Callers such as outbox_beat use it to skip the restoring and deleting of copies when there are none.
+-- Returns whether any outbox that uses the given slot has a safety copy. A safety copy is a row of outbox_copies, from
+-- which an event can be restored if the slot is lost. An outbox with several shards has one slot for each shard, and the
+-- function looks at the copies of all its shards.
+--
+-- Callers such as outbox_beat use the result to skip the restoring and deleting of copies when there are none.
 CREATE FUNCTION outbox_has_copies(slot text) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
@@ -7983,9 +8077,12 @@ EXECUTE pg_catalog.replace($source$
 -- Returns whether any time in a slot's row of outbox_copying lies in the future, which means that the server's clock has
 -- been set back. Callers such as outbox_is_copying_due then cannot use those times to tell how far the relay has got.
 --
--- forced_at is the time from which outboxctl spill makes writers store safety copies. That command deliberately sets
--- forced_at to one second in the future. This function therefore allows forced_at to be up to one second ahead of the
--- clock.
+-- The row determines when writers store safety copies. A safety copy is a copy of an event in the table outbox_copies, from
+-- which the event can be restored if the slot is lost.
+--
+-- The command outboxctl spill can force writers to store these copies, and the column forced_at holds the time at which
+-- they must start. The command deliberately sets forced_at to one second in the future. This function therefore allows
+-- forced_at to be up to one second ahead of the clock.
 --
 -- PostgreSQL resolves the names in a RETURN body when the function is created. The function therefore needs no SET clause
 -- for search_path, and without such a clause PostgreSQL can inline the function.
@@ -7999,8 +8096,9 @@ COMMENT ON FUNCTION outbox_has_future_times(outbox_copying) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns whether a slot has lost events that have safety copies. An event is lost if the slot can no longer deliver it.
--- admin/3_slot.sql calls this function to find out whether copies have to be restored.
+-- Returns whether a slot has lost events that have safety copies. An event is lost if the slot can no longer deliver it. A
+-- safety copy is a copy of an event in the table outbox_copies, from which a lost event can be restored. admin/3_slot.sql
+-- calls this function to find out whether copies have to be restored.
 --
 -- Each copy has an LSN that shows where its event lies in the WAL. The state of the slot determines which events are lost:
 --
@@ -8028,9 +8126,9 @@ COMMENT ON FUNCTION outbox_has_lost_copies(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns whether writers have to store safety copies, because the relay of one of the given slots is behind. The write
--- functions call it with the slots of all shards of their outbox. "copy_after" is how far behind the relay may be before
--- copying starts, or NULL for the default.
+-- Returns whether writers have to store safety copies, because the relay of one of the given slots is behind. A safety copy
+-- lets an event be restored if the slot is lost. The write functions call this function with the slots of all shards of
+-- their outbox. "copy_after" is how far behind the relay may be before copying starts, or NULL for the default.
 --
 -- The table outbox_copying has a row for each slot. With each heartbeat, our connector OutboxCdcSource records in that row
 -- the time up to which Kafka has acknowledged every record. outbox_is_copying_due tests whether that time is too old. If it
@@ -8096,11 +8194,14 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns the first max_rows safety copies of one shard whose LSN is at least "start" and below "before", in the order of
--- their LSNs. "of_shards" is the outbox's number of shards, and "of_shard" selects one of them. In the result, row_id is
--- the copy's ctid, and "bytes" is the stored size of its event.
+-- their LSNs. A safety copy is a copy of an event in the table outbox_copies, from which the event can be restored if the
+-- slot is lost.
 --
--- The functions that restore, delete and report copies call it. Its SET clauses make the planner read the primary key's
--- index in order, even if the table's statistics are outdated.
+-- "of_shards" is the outbox's number of shards, and "of_shard" selects one of them. In the result, row_id is the copy's
+-- ctid, and "bytes" is the stored size of its event.
+--
+-- The functions that restore, delete and report copies call this function. Its SET clauses make the planner read the
+-- primary key's index in order, even if the table's statistics are outdated.
 CREATE FUNCTION outbox_next_copies(outbox regclass, of_shards integer, of_shard integer, start pg_lsn, before pg_lsn, max_rows integer)
 RETURNS TABLE (row_id tid, lsn pg_lsn, written_at timestamptz, bytes integer)
 LANGUAGE sql STABLE
@@ -8117,25 +8218,29 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Stores a slot's "acknowledged time" in outbox_copying.acknowledged_at. That is the time up to which Kafka has
--- acknowledged every record. The connector reports it with its heartbeats. outbox_beat calls this function for each
--- heartbeat, provided that the connector is one that deletes the safety copies of delivered events.
+-- acknowledged every record. The connector reports it with its heartbeats.
 --
--- Writers store safety copies when the acknowledged time is older than a certain delay. An operator can set that delay with
+-- The acknowledged time decides when writers store safety copies. A safety copy is a row of outbox_copies, from which an
+-- event can be restored if the slot is lost. outbox_beat calls this function for each heartbeat, provided that the
+-- connector is one that deletes the copies of delivered events.
+--
+-- Writers store copies when the acknowledged time is older than a certain delay. An operator can set that delay with
 -- outbox_set_copy_after. The default delay is derived from the argument declared_age. That argument comes from the
 -- connector, and is the greatest age that the acknowledged time can reach while the connector is healthy. The operator's
--- setting and declared_age together are the "rule for copying".
+-- setting and declared_age together are the "rule for copying". The column enabled_at records when writers began to follow
+-- the current rule.
 --
 -- If the slot is lost, outbox_record_gap needs the time from which every event has a copy. It calculates that time as the
--- acknowledged time plus the delay. The result is wrong if writers began to follow the current rule only later. The column
--- enabled_at therefore records when they began to follow it, and no event before enabled_at is assumed to have a copy.
+-- acknowledged time plus the delay. If enabled_at is later, it uses enabled_at instead, because an event that was written
+-- under an earlier rule may have no copy.
 --
 -- The function takes these steps:
 -- 1. It corrects enabled_at when the connector reports its first acknowledged time. Until that first acknowledgment,
 --    writers count the delay from enabled_at. Suppose that enabled_at is 12:00:00 and the delay is 30 seconds, so writers
 --    would begin to copy at 12:00:30. At 12:00:10, the connector reports its first acknowledged time, 11:55:00. That time
---    is older than the delay, so writers begin to copy at once. But outbox_record_gap would calculate that they began at
---    11:55:30. So if the first acknowledged time is older than enabled_at, the function sets enabled_at to the current
---    time, here 12:00:10.
+--    is older than the delay, so writers begin to copy at once. But outbox_record_gap would assume that they began at
+--    12:00:00, which is the later of 11:55:30 and enabled_at. So if the first acknowledged time is older than enabled_at,
+--    the function sets enabled_at to the current time, here 12:00:10.
 -- 2. It stores the acknowledged time, but never moves acknowledged_at back. The connector can report an older time after
 --    its task has restarted, because the slot then sends old heartbeats again, and the task first reports the times of
 --    those heartbeats.
@@ -8182,8 +8287,9 @@ COMMENT ON FUNCTION outbox_note_acknowledged(text, interval, timestamp with time
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records that the rule for storing safety copies has changed, by setting outbox_copying.enabled_at to the current time. If
--- the slot is lost, only the events that were written after enabled_at are assumed to have copies.
+-- Records that the rule for storing safety copies has changed, by setting outbox_copying.enabled_at to the current time. A
+-- safety copy is a row of outbox_copies that preserves an event in case the slot is lost. After such a loss, only the
+-- events that were written after enabled_at are assumed to have copies.
 --
 -- The rule is that writers store copies once Kafka has acknowledged nothing for a certain delay. The rule changes in two
 -- cases:
@@ -8212,8 +8318,12 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns the IDs of the open transactions of this database that have written something, except for the caller's own
--- transaction. outbox_note_new_rule and outbox_note_acknowledged use it to wait for transactions that may have written
--- events without safety copies.
+-- transaction.
+--
+-- outbox_note_new_rule and outbox_note_acknowledged call it when they track which events have safety copies. A safety copy
+-- is a row in outbox_copies from which an event can be restored if the slot is lost. A transaction that is open when the
+-- rule for storing copies changes may have written events without copies. The callers therefore wait for those transactions
+-- to end before they assume that new events have copies.
 --
 -- If the role may not read pg_stat_activity or pg_prepared_xacts, the function uses pg_locks instead. That result also
 -- includes the transactions of other databases. Listing too many is safe, because a caller then only waits longer for the
@@ -8241,16 +8351,20 @@ COMMENT ON FUNCTION outbox_open_transactions() IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Restores the safety copies that are due, by turning them into fallback rows, and returns the number of copies that it has
--- processed. A copy is due if the slot can no longer deliver the copy's event, and nothing proves that the slot has already
--- delivered that event. outbox_cdc_settle_copies, outbox_end_copying and the recovery of a slot call this function.
--- max_rows is the largest number of copies to restore for each outbox. If it is NULL, all due copies are restored.
+-- Restores events from their safety copies, and returns the number of copies that it has processed. A safety copy is a row
+-- in outbox_copies that preserves an event in case the slot is lost. The function turns the copy into a fallback row, which
+-- the relay reads from the outbox table instead of from the slot.
+--
+-- Only the copies that are due are restored. A copy is due if the slot can no longer deliver the copy's event, and nothing
+-- proves that the slot has already delivered that event. outbox_cdc_settle_copies, outbox_end_copying and the recovery of a
+-- slot call this function. max_rows is the largest number of copies to restore for each outbox. If it is NULL, all due
+-- copies are restored.
 --
 -- Each copy has the LSN at which it was written. The function first determines due_before, the LSN below which copies are
 -- due. There are three cases:
 -- - The slot is missing or invalidated, or the copies come from another PostgreSQL cluster, as after a restored dump or an
 --   upgrade. All copies are due.
--- - No connector has taken the slot yet, which a connector does by registering for it. The slot cannot deliver anything
+-- - No connector has taken the slot yet, which means that none has registered for it. The slot cannot deliver anything
 --   before its confirmed_flush_lsn, so the copies before that LSN are due. The function does not store that LSN for later
 --   calls, because the recovery may still advance the slot.
 -- - A connector has taken the slot. outbox_copying.read_from is the LSN since which the slot has skipped no WAL, so only
@@ -8328,10 +8442,11 @@ $source$, 'outbox_home', home);
 EXECUTE pg_catalog.replace($source$
 -- Returns the time up to which the events of a slot are safe even if the slot is lost, or NULL if no such time is known. An
 -- event is safe if Kafka has acknowledged it, or if outboxctl spill has moved or copied it into a table. outbox_record_gap
--- uses the result as the start of a possible gap.
+-- uses the result as the start of a possible gap, which is a period whose events may never reach Kafka.
 --
--- The function ignores a heartbeat or a spill whose recorded time lies in the future. Such a time was recorded before the
--- server's clock was set back.
+-- The connector's heartbeats record how far Kafka has acknowledged the events, and outbox_copying.spilled_at records how
+-- far outboxctl spill has stored them. The function ignores a heartbeat or a spill whose recorded time lies in the future.
+-- Such a time was recorded before the server's clock was set back.
 CREATE FUNCTION outbox_secured_until(slot text) RETURNS timestamptz
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -8346,8 +8461,9 @@ COMMENT ON FUNCTION outbox_secured_until(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Sets when the writers of an outbox start to store safety copies, and regenerates the outbox's write functions. Operators
--- call it, directly or through outboxctl install --copy-after. "after" has one of these values:
+-- Sets when the writers of an outbox start to store safety copies, and regenerates the outbox's write functions. A safety
+-- copy is a copy of an event in the table outbox_copies, from which the event can be restored if the slot is lost.
+-- Operators call this function, directly or through outboxctl install --copy-after. "after" has one of these values:
 -- - An interval from 0s to 1 year. Copying starts when Kafka has acknowledged nothing for that long, so 0s copies every
 --   event.
 -- - "never". Writers store no copies.
@@ -8395,8 +8511,9 @@ COMMENT ON FUNCTION outbox_set_copy_after(text, regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the text of the INSERT statement with which a write function stores safety copies. outbox_regenerate uses it when
--- it generates the write functions of an outbox. "events" is the text of a FROM item with the columns id, aggregate_id and
+-- Returns the text of the INSERT statement with which a write function stores safety copies. A safety copy is a row of
+-- outbox_copies, from which an event can be restored if the slot is lost. outbox_regenerate uses the statement when it
+-- generates the write functions of an outbox. "events" is the text of a FROM item with the columns id, aggregate_id and
 -- event.
 --
 -- The statement reads the WAL insert position for each copy, and stores it as the copy's LSN. Inserting a copy itself
@@ -8433,10 +8550,12 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns the name of the custom setting in which a writer's database session caches whether it has to store safety copies.
--- The templates of the write functions use this name. The name contains a hash of four values: the outbox, its slot, its
--- number of shards, and the delay from outbox_set_copy_after. Writers start to store copies when Kafka has acknowledged
--- nothing for that delay. A change of any of the four values gives a new name, so the answer that was cached under the old
--- name is not used.
+-- A safety copy is a copy of an event in the table outbox_copies, from which the event can be restored if the slot is lost.
+--
+-- The templates of the write functions use the setting's name. The name contains a hash of four values: the outbox, its
+-- slot, its number of shards, and the delay from outbox_set_copy_after. Writers start to store copies when Kafka has
+-- acknowledged nothing for that delay. A change of any of the four values gives a new name, so the answer that was cached
+-- under the old name is not used.
 --
 -- The result is NULL if the writers of the outbox never store copies. That is the case if the registered relay is not
 -- "cdc", if the table is partitioned, or if outbox_set_copy_after has set "never".
@@ -8455,8 +8574,8 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Adds a row for a slot to outbox_copying, unless the slot already has one. That table holds each slot's state for safety
--- copies. The functions that handle heartbeats, spills and the restoring of copies call this function before they use the
--- row.
+-- copies. A safety copy is a stored copy of an event, from which the event can be restored if the slot is lost. The
+-- functions that handle heartbeats, serve "outboxctl spill" or restore copies call this function before they use the row.
 --
 -- The row's column read_from is an LSN after which the slot has skipped no WAL. The slot itself delivers the events after
 -- that LSN, so only earlier events have to be restored from their safety copies. The initial value of read_from depends on
@@ -8487,9 +8606,9 @@ EXECUTE pg_catalog.replace($source$
 -- The result columns tell the relay which of the changes that the slot delivers an entry applies to:
 -- - Normally, lsn is the event's LSN as a number, and fallback_of is NULL. The entry applies only to the change with that
 --   event ID and that LSN.
--- - If the event was a fallback row, the relay read it from the outbox table, and does not know the LSN of its insert. lsn
---   is then only an upper bound, and fallback_of names the event's outbox as schema.table. The entry applies to every
---   change of that outbox that has the event's ID and an LSN below the bound.
+-- - The event may have been a "fallback row", which the relay reads from the outbox table instead of the slot. The relay
+--   does not know the LSN of such a row's insert. lsn is then only an upper bound, and fallback_of names the event's outbox
+--   as schema.table. The entry applies to every change of that outbox that has the event's ID and an LSN below the bound.
 CREATE FUNCTION outbox_cdc_discards_of(slot text, event_ids uuid[]) RETURNS TABLE (lsn bigint, event_id uuid, fallback_of text)
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -8529,9 +8648,10 @@ COMMENT ON FUNCTION outbox_cdc_failed_events(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Lists the aggregates that have events in outbox_held for a slot. An aggregate is identified by the hash of its type and
--- ID. One call returns one page, which has up to max_rows hashes in ascending order, starting at least_hash. The CDC relay
--- reads all pages to learn which aggregates' new events have to wait behind held events.
+-- Lists the aggregates that have events in outbox_held for a slot. That table stores "held" events, which the CDC relay
+-- cannot send yet. An aggregate is identified by the hash of its type and ID. One call returns one page, which has up to
+-- max_rows hashes in ascending order, starting at least_hash. The CDC relay reads all pages to learn which aggregates' new
+-- events have to wait behind held events.
 CREATE FUNCTION outbox_cdc_held_aggregates(slot text, least_hash bigint, max_rows integer) RETURNS SETOF bigint
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -8546,8 +8666,9 @@ COMMENT ON FUNCTION outbox_cdc_held_aggregates(text, bigint, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns those of the given aggregates that have events in outbox_held for a slot. An aggregate is identified by the hash
--- of its type and ID. The CDC relay calls this function to find out which new events have to wait behind held events.
+-- Returns those of the given aggregates that have held events for a slot. A held event waits in the table outbox_held,
+-- because the CDC relay cannot send it yet. An aggregate is identified by the hash of its type and ID. The CDC relay calls
+-- this function to find out which new events have to wait behind held events.
 --
 -- The query is written so that the planner has to use the index outbox_held_aggregate, on (aggregate_hash, slot_name,
 -- place). Sorting is disabled, and only that index provides the order of the ORDER BY.
@@ -8576,7 +8697,8 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Starts a session of the CDC relay. A session is one connection of the relay to the slot, and is identified by a UUID.
--- From this call on, outbox_cdc_hold lets only this session store events for the slot in outbox_held.
+-- From this call on, outbox_cdc_hold lets only this session store ("hold") events for the slot in outbox_held, the table of
+-- events that the relay cannot send yet.
 --
 -- The function also prunes the table outbox_held_discards, whose entries are called "discards". An operator can discard an
 -- undelivered event, or correct its content. In both cases, the original event must not be published, but the slot can send
@@ -8619,15 +8741,19 @@ COMMENT ON FUNCTION outbox_cdc_held_begin(text, uuid) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Reports whether an operator has retried or discarded a held event of the slot since the CDC relay last called this
--- function. Each such action increments the counter outbox_held_slots.operator_changes, and "known" is the value that the
--- relay saw last. If the counter still has that value, the function returns no row.
+-- Reports whether an operator has retried, corrected or discarded a held event of the slot since the CDC relay last called
+-- this function. A held event is one that the relay cannot send yet, and has stored in outbox_held.
+--
+-- Each such action of an operator increments the counter outbox_held_slots.operator_changes, and "known" is the value that
+-- the relay saw last. If the counter still has that value, the function returns no row.
 --
 -- If the counter has changed, the function returns its new value as "changes", and two lists of topics whose events have to
--- wait. missing_topics are the topics that do not exist. parked_topics are the topics that are blocked by a parked event. A
--- parked event normally blocks only its own aggregate, but it blocks its whole topic if its column holds_topic is true.
--- That column is set after a repeated failure. Suppose that event A makes the Connect task fail, and is parked. Within ten
--- minutes, while A is still parked, event B of the same topic also makes the task fail. holds_topic is then set for B.
+-- wait. missing_topics are the topics that do not exist. parked_topics are the topics that are blocked by a parked event.
+--
+-- An event is parked if the relay has failed to send it, for example because it is too large. A parked event normally
+-- blocks only its own aggregate, but it blocks its whole topic if its column holds_topic is true. That column is set after
+-- a repeated failure. Suppose that event A makes the Connect task fail, and is parked. Within ten minutes, while A is still
+-- parked, event B of the same topic also makes the task fail. holds_topic is then set for B.
 CREATE FUNCTION outbox_cdc_held_changes(slot text, known bigint, OUT changes bigint, OUT missing_topics text[], OUT parked_topics text[])
 RETURNS SETOF record
 LANGUAGE sql STABLE SECURITY DEFINER
@@ -8644,8 +8770,12 @@ COMMENT ON FUNCTION outbox_cdc_held_changes(text, bigint) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records what happened when the CDC relay tried to send events from outbox_held. The four arrays have one element for each
--- event. An event is identified by its place, which is its sequence number in outbox_held. The outcome is one of these:
+-- Records what happened when the CDC relay tried to send events from outbox_held. That table has the events that the relay
+-- could not send when they arrived. An event in it is "parked" if the event itself cannot be sent, for example because it
+-- is too large.
+--
+-- The four arrays have one element for each event. An event is identified by its place, which is its sequence number in
+-- outbox_held. The outcome is one of these:
 --
 -- - 'delivered': Kafka has acknowledged the event. The function deletes the event from outbox_held. If the event also has a
 --   retained row in the outbox table, the function marks that row as published.
@@ -8707,15 +8837,17 @@ COMMENT ON FUNCTION outbox_cdc_held_outcomes(text, bigint[], text[], text[], tex
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the next page of a slot's events in outbox_held, so that the CDC relay can send them. The column "place" is an
--- event's sequence number. The page begins with the first event whose place is greater than the argument "after". is_last
--- is true for the slot's last event.
+-- Returns the next page of a slot's events in outbox_held, so that the CDC relay can send them. That table has the events
+-- that the relay could not send when they arrived.
+--
+-- The column "place" is an event's sequence number. The page begins with the first event whose place is greater than the
+-- argument "after". is_last is true for the slot's last event.
 --
 -- The "content" of an event is its outbox row, which is returned in the arrays column_names, column_types and column_texts.
 -- The page has at most max_rows events, and ends earlier once the returned content has reached max_bytes.
 --
 -- The three arrays are NULL for an event that the relay must not send yet. There are two such cases:
--- - The event is parked.
+-- - The event is parked, which means that an attempt to send it has failed, for example because it is too large.
 -- - outbox_held still has an event of the same aggregate whose place lies before this page. That earlier event must be sent
 --   first.
 --
@@ -8781,8 +8913,9 @@ EXECUTE pg_catalog.replace($source$
 --
 -- For step 4, the table outbox_held_discards lists the discarded events. The relay checks that table itself, but an
 -- operator can discard an event between that check and this call. The function therefore checks again, for each event whose
--- field unless_discarded is true. Relays before 0.8.0 do not set that field. They never check for discards, and must be
--- able to park a discarded event again.
+-- field unless_discarded is true. Relays before 0.8.0 do not set that field. They never check for discards, so they may try
+-- to send a discarded event again. If that fails, they must be able to "park" the event again, which means to store it as
+-- undeliverable.
 --
 -- An operator can also discard an event, and later ask to publish it after all, which is called a "replay". Step 4 must
 -- store the replayed event, although its ID is listed as discarded. For a streamed event, the function tells the original
@@ -8863,9 +8996,11 @@ COMMENT ON FUNCTION outbox_cdc_hold(text, uuid, jsonb) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns one parked event with its content, so that the CDC relay can retry the event automatically. at_place is the
--- event's value in the column outbox_held.place, which is a sequence number. The result is empty if the event is not
--- parked, or if an earlier event of its aggregate is still in outbox_held.
+-- Returns one parked event with its content, so that the CDC relay can retry the event automatically. A parked event is one
+-- that the relay has failed to send, and keeps in outbox_held.
+--
+-- at_place is the event's value in the column outbox_held.place, which is a sequence number. The result is empty if the
+-- event is not parked, or if an earlier event of its aggregate is still in outbox_held.
 --
 -- The result has the same columns as the result of outbox_cdc_held_page. The relay cannot use that function for the retry,
 -- because outbox_cdc_held_page omits the content of parked events.
@@ -8893,9 +9028,10 @@ COMMENT ON FUNCTION outbox_cdc_parked_event(text, bigint) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Finds the retried events in outbox_held. A retried event has caused the Kafka Connect task to fail (is_refused), and an
--- operator has since released it to be sent again. An event's "place" is its sequence number in outbox_held. The function
--- searches from first_place to last_place, inclusive, and returns the places of the retried events.
+-- Finds the retried events in outbox_held, the table in which the CDC relay holds the events that it cannot send yet. A
+-- retried event has caused the Kafka Connect task to fail (is_refused), and an operator has since released it to be sent
+-- again. An event's "place" is its sequence number in outbox_held. The function searches from first_place to last_place,
+-- inclusive, and returns the places of the retried events.
 --
 -- The CDC relay needs to know these events, because an SMT could drop one of them by mistake:
 -- 1. The event causes the task to fail. To diagnose the failure, the task may make a trial run, which passes the event
@@ -8904,7 +9040,7 @@ EXECUTE pg_catalog.replace($source$
 -- 3. When the relay sends the event again, that SMT finds the ID and drops the event.
 --
 -- The relay therefore calls this function before it sends held events. If an SMT then drops a retried event, the relay
--- parks that event, so that it is not lost.
+-- parks that event, so that it is not lost. A parked event stays in outbox_held until an operator releases or discards it.
 CREATE FUNCTION outbox_cdc_retried(slot text, first_place bigint, last_place bigint) RETURNS SETOF bigint
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -8956,8 +9092,9 @@ COMMENT ON FUNCTION outbox_cdc_standby_behind(text, pg_lsn) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Replaces columns of a parked event with the values in the JSON object "corrections". Operators call it, directly or
--- through outboxctl. The event stays parked until outbox_release is called.
+-- Replaces columns of a parked event with the values in the JSON object "corrections". A parked event is one that the relay
+-- cannot send, and that waits for an operator. Operators call this function, directly or through outboxctl. The event stays
+-- parked until outbox_release is called.
 --
 -- If the CDC relay has parked the event, the function changes the event in outbox_held. The column "place" orders the
 -- events in that table. The event keeps its place, so the later events of its aggregate stay behind it. The slot can repeat
@@ -9032,17 +9169,17 @@ EXECUTE pg_catalog.replace($source$
 --
 -- The function works in four steps:
 --
--- 1. It corrects the events that are stored in outbox_held. The relay groups those events by the column aggregate_hash, and
---    sends each group in the order of the column "place". The UPDATE changes neither column. An event therefore stays in
---    order with the events of its original aggregate, even if its aggregate type or ID is corrected.
+-- 1. It corrects the events in outbox_held, the table in which the CDC relay stores the events that it cannot send yet. It
+--    releases them by changing their state to 'queued'. The relay groups the events of that table by the column
+--    aggregate_hash, and sends each group in the order of the column "place". The UPDATE changes neither column. An event
+--    therefore stays in order with the events of its original aggregate, even if its aggregate type or ID is corrected. The
+--    UPDATE wraps all its conditions in IS TRUE, except the one on event_id. The planner cannot use an index for a wrapped
+--    condition, so it can choose only the index on event_id, whatever the statistics say.
 -- 2. It adds an entry to outbox_held_discards for each event from step 1. The slot can deliver ("repeat") the original,
 --    uncorrected event again, for example after a restart of the relay. The entry makes the relay skip the original, so
 --    that the corrected event replaces it.
 -- 3. It corrects the events that are unpublished rows of the outbox table.
 -- 4. It calls outbox_resume_repaired. After the last batch, that function makes the relays pick up the corrected events.
---
--- The UPDATE of step 1 wraps all its conditions in IS TRUE, except the one on event_id. The planner cannot use an index for
--- a wrapped condition, so it can choose only the index on event_id, whatever the statistics say.
 CREATE FUNCTION outbox_correct_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean,
   new_types text[], new_ids text[], new_event_types text[], new_payloads jsonb[], new_headers jsonb[]) RETURNS void
 LANGUAGE plpgsql VOLATILE
@@ -9085,19 +9222,20 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Keeps the relay from publishing the original of an event that an operator has discarded or corrected, if that event was a
--- fallback row. After a correction, only the corrected version may be published. outbox_resolve_held and
+-- fallback row. A fallback row is an event that the relay reads from the outbox table, because the slot may be unable to
+-- deliver it. After a correction, only the corrected version may be published. outbox_resolve_held and
 -- outbox_resume_repaired call this function.
 --
 -- The table outbox_held_discards lists the discarded and corrected events. For each one that was a fallback row, the
 -- function deletes the two things that could make the relay send the original:
 --
 -- 1. The row's entry in outbox_fallback. This entry is called a "flag", and tells the relay to publish the row.
--- 2. A duplicate of the event in outbox_held. A fallback row can reach the relay twice: the relay reads the row from the
---    outbox table, and the slot can also deliver the row's insert. After a restart, the relay may have read that insert,
---    and queued it in outbox_held behind the fallback row. The function keeps such a duplicate only if an operator has
---    corrected the duplicate itself. The comments below call the duplicate a "copy", but it is not a safety copy.
+-- 2. A second copy of the event in outbox_held, the table of the events that the relay cannot send yet. A fallback row can
+--    reach the relay twice: the relay reads the row from the outbox table, and the slot can also deliver the row's insert.
+--    After a restart, the relay may have read that insert, and queued it in outbox_held behind the fallback row. This
+--    queued copy stays only if an operator has corrected the copy itself.
 --
--- The caller has locked the slot's row in outbox_held_slots, so that no relay stores another duplicate meanwhile.
+-- The caller has locked the slot's row in outbox_held_slots, so that no relay queues another copy meanwhile.
 CREATE FUNCTION outbox_delete_repeats(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -9127,8 +9265,9 @@ EXECUTE pg_catalog.replace($source$
 -- Discards a batch of undelivered events. outboxctl selects the events from the result of outbox_pending_events, and passes
 -- all batches in one transaction. event_ids and lsns identify the events, and is_last is true for the last batch.
 --
--- 1. The function deletes the events from outbox_held, where the CDC relay stores parked and held events. That table also
---    stores spilled events. Those cannot be discarded, so the function leaves them there.
+-- 1. The function deletes the events from outbox_held, where the CDC relay stores the events that it cannot send yet. That
+--    table also stores spilled events, which outboxctl spill has moved out of a stalled slot. Spilled events cannot be
+--    discarded, so the function leaves them there.
 -- 2. It records the deleted events in outbox_held_discards, so that the CDC relay omits them if the slot sends them again.
 -- 3. It marks the events' unpublished rows in the outbox table as published, and records their IDs in outbox_discarded.
 --    That record is for the command "outboxctl replay", which sends published rows again. The command omits the events in
@@ -9169,10 +9308,15 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns the code and the message of the first problem with an outbox's held or spilled events, for the view
--- outbox_status. Both are NULL if there is no problem. The problems are checked in this order:
+-- outbox_status. Both are NULL if there is no problem.
 --
--- 1. held_stranded: there are held or spilled events, but no connector sends them. Spilled events are the rows of
---    outbox_held with a negative "place".
+-- Both kinds of event wait in the table outbox_held. A held event is one that the CDC relay has read but cannot send yet. A
+-- spilled event is one that "outboxctl spill" has moved out of the slot. The column "place" is a sequence number, which is
+-- positive for held events and negative for spilled events.
+--
+-- The problems are checked in this order:
+--
+-- 1. held_stranded: there are held or spilled events, but no connector sends them.
 -- 2. topic_denied or topic_missing: the connector may not write to the events' topic, or the topic does not exist.
 -- 3. topic_held: several events of a topic have failed, so all events of that topic wait behind a parked event.
 -- 4. topic_unavailable: a partition of the topic has no leader, or too few in-sync replicas.
@@ -9233,14 +9377,15 @@ EXECUTE pg_catalog.replace($source$
 -- The first part is the events in outbox_held, where the CDC relay keeps the events that it cannot send yet. Each of these
 -- events has a sequence number in the column "place", but that number is not stable. When the slot sends ("repeats") an
 -- event again after a restart of the relay, the event gets a new number. The list therefore identifies an event by its ID
--- together with its LSN. A fallback row has no LSN, so its LSN is returned as 0.
+-- together with its LSN. An event that the relay has read from the outbox table instead of the slot (a "fallback row") has
+-- no LSN. The function returns 0 as its LSN.
 --
 -- The second part is the rows of the outbox table that the polling relay has yet to send. Their LSN is returned as -1. A
 -- row whose published_at is NULL does not always belong in this part, because a CDC relay may already have sent the row.
 -- The function therefore lists such a row only in these cases:
--- - The row is parked.
--- - The registry says that the outbox's relay is "polling".
--- - The registry says that the relay is "unknown", and the polling relay's table of parked events has any row, which
+-- - The row is parked, which means that the polling relay has failed to send it and has stopped retrying.
+-- - The table outbox_registry says that the outbox's relay is "polling".
+-- - outbox_registry says that the relay is "unknown", and the polling relay's table of parked events has any row, which
 --   suggests that the outbox is polled.
 --
 -- An operator can change the aggregate type of a parked row with outbox_correct. The stored reason for parking then refers
@@ -9282,23 +9427,29 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Discards events in outbox_held, or releases them for a retry, and returns their IDs. outbox_discard and outbox_release
--- call it. It applies to parked events, and to events that wait because their topic does not exist or Kafka denies access
--- to that topic. An operator may have corrected an event with outbox_correct before releasing it. The relay must then send
--- only the corrected version, and never the original.
+-- call it. outbox_held is the table in which the CDC relay stores ("holds") the events that it cannot send yet. The
+-- function applies to two kinds of held event:
+--
+-- - Parked events. The relay has given up on sending them, and leaves the decision to an operator.
+-- - Events that wait because their topic does not exist, or because Kafka denies access to that topic.
+--
+-- An operator may have corrected an event with outbox_correct before releasing it. The relay must then send only the
+-- corrected version, and never the original.
 --
 -- The function takes these steps:
 --
 -- 1. It increments the counter outbox_held_slots.operator_changes. When the CDC relay sees the new number, it reads all its
 --    held events again. This update comes first so that the tables are locked in the same order as in outbox_cdc_hold, the
 --    function with which the relay stores events.
--- 2. If "discard" is true, it deletes the events. It records them in outbox_held_discards, so that the relay omits them if
---    the slot redelivers them.
--- 3. If "discard" is false, it releases the events by changing their state to 'queued'. If event_ids is NULL, it releases
---    all parked events. An event that waits for its topic is released only if event_ids names it.
--- 4. It calls outbox_delete_repeats. The relay may have read a discarded or corrected event from a fallback row, and that
---    row could still be waiting to be sent. outbox_delete_repeats keeps the relay from sending the row.
--- 5. It deletes the events' safety copies. Recovery after the loss of the slot would otherwise restore a discarded event,
---    or the original of a corrected event, from its copy.
+-- 2. It discards or releases ("resolves") the events. An event that waits for its topic is resolved only if event_ids
+--    contains its ID. If "discard" is true, the function deletes the events. It records them in outbox_held_discards, so
+--    that the relay omits them if the slot redelivers them. If "discard" is false, the function changes the events' state
+--    to 'queued'. In that case, event_ids can be NULL to release all parked events.
+-- 3. It calls outbox_delete_repeats. The relay may have read a discarded or corrected event from a row of the outbox table
+--    instead of from the slot. That row could still be waiting to be sent, and outbox_delete_repeats keeps the relay from
+--    sending it.
+-- 4. It deletes the events' copies from outbox_copies. Recovery restores events from those copies after the loss of the
+--    slot. It would otherwise bring back a discarded event, or the original of a corrected event.
 CREATE FUNCTION outbox_resolve_held(outbox regclass, event_ids uuid[], discard boolean) RETURNS uuid[]
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -9343,18 +9494,21 @@ EXECUTE pg_catalog.replace($source$
 -- to outbox_correct_pending or outbox_discard_pending, and both call this function at the end of each batch. is_last is
 -- true for the last batch.
 --
--- For every batch, the function deletes the safety copies of the events in event_ids. Recovery after the loss of the slot
--- would otherwise restore a discarded event, or the original of a corrected event, from its copy.
+-- For every batch, the function deletes the copies that the table outbox_copies has of the events in event_ids. Recovery
+-- after the loss of the slot would otherwise restore a discarded event, or the original of a corrected event, from its
+-- copy.
 --
 -- Two more steps take locks that block the relays, so they run only after the last batch:
 --
 -- 1. For the CDC relay, the function increments the counter outbox_held_slots.operator_changes. When the relay sees the new
---    number, it reads its held events again. The function also calls outbox_delete_repeats. If a corrected or discarded
---    event was a fallback row, that call keeps the relay from sending the original version of the event.
--- 2. The polling relay lists its parked events in the table <outbox>_parked. The function deletes the entries of the
---    corrected and discarded events, so that those events are not parked any more. This cannot be done batch by batch.
---    Until this transaction commits, the relay sees the events unchanged, so it may park an event whose batch has already
---    run. The function therefore locks <outbox>_parked, and then deletes the entries for all batches.
+--    number, it rereads outbox_held, the table of the events that it could not send yet. The function also calls
+--    outbox_delete_repeats. That call concerns the corrected or discarded events that the relay had read from the outbox
+--    table instead of the slot. It keeps the relay from sending their original versions.
+-- 2. The polling relay "parks" an event that it cannot send, by listing the event in the table <outbox>_parked. The
+--    function deletes the entries of the corrected and discarded events, so that those events are not parked any more. This
+--    cannot be done batch by batch. Until this transaction commits, the relay sees the events unchanged, so it may park an
+--    event whose batch has already run. The function therefore locks <outbox>_parked, and then deletes the entries for all
+--    batches.
 --
 -- Step 2 has to find the changed rows of all batches. It recognizes them by their xmin, which equals the ID of the current
 -- transaction. All batches must therefore share one transaction. They must not use savepoints either, because a row that is
@@ -9479,7 +9633,8 @@ EXECUTE pg_catalog.replace($source$
 --
 -- The result is NULL in two cases, in which the confirmed LSNs do not prove that the earlier events were published:
 --
--- - A slot has skipped changes, because something other than the relay has advanced or recreated the slot.
+-- - A slot has skipped changes, because something other than the relay has advanced or recreated the slot. The function
+--   also records this skip, by calling outbox_note_slot_skip.
 -- - A shard has no slot. That shard may have published less than the other shards have confirmed.
 CREATE FUNCTION outbox_confirmed(slot name, shards integer) RETURNS pg_lsn
 LANGUAGE sql VOLATILE SECURITY DEFINER
@@ -9502,10 +9657,11 @@ EXECUTE pg_catalog.replace($source$
 -- entry is stale: a row that the relay never received could be marked as published, or left out of a resend. Both functions
 -- therefore call this function first. It detects two cases:
 --
--- 1. There are fallback rows above the baseline, and no relay has registered for the outbox. This happens if Debezium's
---    PostgresConnector reads the slot, because that connector does not register. Suppose that its slot is lost and then
---    recreated. The events that were written while the slot was lost are fallback rows, which PostgresConnector does not
---    publish. These rows are the only sign that the slot was recreated.
+-- 1. There are fallback rows above the baseline, and no relay has registered for the outbox. A fallback row is an event
+--    that stays in the outbox table because the slot cannot deliver it. This case occurs if Debezium's PostgresConnector
+--    reads the slot, because that connector does not register. Suppose that its slot is lost and then recreated. The events
+--    that were written while the slot was lost are fallback rows, which PostgresConnector does not publish. These rows are
+--    the only sign that the slot was recreated.
 -- 2. A table was attached to the outbox as a partition, and already had unpublished rows above the baseline. Those rows
 --    were not inserted into the outbox, so they have not reached any slot. Attaching the table created its row in
 --    pg_inherits. The function therefore looks for outbox rows whose xmin is at least as old as the xmin of that catalog
@@ -9586,8 +9742,9 @@ COMMENT ON FUNCTION outbox_last_position(regclass) IS 'Part of outbox_mark_publi
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Sets published_at of the retained rows that the CDC relay has published, and returns their number. This is called
--- marking. Housekeeping jobs call this function regularly, because outbox_cleanup deletes only marked rows.
+-- Sets published_at of the retained rows that the CDC relay has published, and returns their number. Setting this column is
+-- called marking. A retained row is an event that stays in the outbox table after it has been published. Housekeeping jobs
+-- call this function regularly, because outbox_cleanup deletes only marked rows.
 --
 -- Marking a row takes two calls. Each call records up to "batch" unmarked rows in the table outbox_marks. A later call
 -- marks those rows once the slot shows that they have been published. outbox_mark_rows, below, does that work.
@@ -9624,7 +9781,8 @@ COMMENT ON FUNCTION outbox_mark_published(integer, regclass, name, name, integer
 
 -- Returns whether outbox_mark_published has to wait before it marks the rows that its previous call recorded. Marking has
 -- to wait until the CDC relay has read a row or probe of this outbox that is newer than the recorded rows. Such a read
--- shows that the outbox's inserts still arrive through the slot.
+-- shows that the outbox's inserts still arrive through the slot. A probe is a test row that the relay inserts for this
+-- purpose, and never publishes.
 --
 -- On a standby, this function returns false, so that outbox_mark_published goes on to its first write. That write fails
 -- with the error for a read-only transaction. The failure is intended, because job schedulers recognize a standby by that
@@ -9885,7 +10043,8 @@ EXECUTE pg_catalog.replace($source$
 -- events.
 --
 -- ALTER DEFAULT PRIVILEGES for the installation's owner would not achieve this. A role's default privileges apply only to
--- the tables that this role creates. But an administrator creates our tables, and only then transfers them to their owner.
+-- the tables that this role creates. But the tables of Outbox Connect are created by an administrator, and only then
+-- transferred to their owner.
 CREATE FUNCTION outbox_allow_dump(new_table regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -9914,8 +10073,8 @@ COMMENT ON FUNCTION outbox_allow_dump(regclass) IS
 -- There are two reasons why these grants are a sufficient test:
 --
 -- - The value of outbox_separator has no meaning, so only a dump has a reason to read that sequence.
--- - The safety copies in outbox_copies contain the payloads of every outbox. So if a role may read outbox_copies,
---   outbox_allow_dump can safely let that role read a new outbox too.
+-- - outbox_copies holds copies of events for recovery, and so contains the payloads of every outbox. So if a role may read
+--   outbox_copies, outbox_allow_dump can safely let that role read a new outbox too.
 CREATE FUNCTION outbox_dump_roles() RETURNS SETOF regrole
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -10512,8 +10671,8 @@ EXECUTE pg_catalog.replace($source$
 -- that literal.
 --
 -- To identify the objects of Outbox Connect, use outbox_installed_objects instead. A name alone is not enough, because a
--- user's object can have the same name as one of ours. outbox_installed_objects therefore also compares argument types and
--- columns.
+-- user's object can have the same name as an object of Outbox Connect. outbox_installed_objects therefore also compares
+-- argument types and columns.
 --
 -- Do not add the names of new objects to this file. They are added when a migration runs: the script privileges.sql and the
 -- function outbox_secure_objects replace the installed function with a version that has a longer list.
@@ -10595,12 +10754,12 @@ EXECUTE pg_catalog.replace($source$
 --
 -- The function also repairs or rejects what an outdated admin/1_roles.sql has done. An "installation" is a schema in which
 -- the outbox migrations ran. It belongs either to the shared role outbox_owner, or to a role of its own, such as
--- outbox_owner_shop. An outdated script gives all functions to the shared role, but only the tables that existed in the
--- script's release.
+-- outbox_owner_shop. An outdated script gives all functions to the shared role. However, it knows only the tables that
+-- existed in its own release, so newer tables keep their previous owner.
 --
 -- The function takes these steps:
 --
--- 1. It calls outbox_align_owners, which gives the remaining tables to the owner of the functions. This step is skipped if
+-- 1. It calls outbox_align_owners, which gives those newer tables to the owner of the functions. This step is skipped if
 --    the transaction has written nothing. The caller then cannot have changed an owner, and only wants the warnings.
 -- 2. It raises an error if an outdated script has tried to give the shared role an installation that has its own role. In
 --    that case, outbox_align_owners has returned the installation's own role, which is kept in the variable "displaced".
@@ -10688,12 +10847,13 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Changes the owner of the named objects to the role that owns the table "outbox", and revokes the privileges of PUBLIC on
--- those objects. The migrations up to V23 call this function for their new objects, and later migrations use privileges.sql
--- instead. outbox_adopt also calls it for the trigger functions that outbox_adopt generates.
+-- those objects. It skips a routine that the current user does not own. The migrations up to V23 call this function for
+-- their new objects, and later migrations use privileges.sql instead. outbox_adopt also calls it for the trigger functions
+-- that outbox_adopt generates.
 --
--- The function finds the objects by name alone, so it could also change a user's object that has one of the names. New code
--- must therefore call it only for the generated trigger functions. Their names are random, so no user's object has the same
--- name.
+-- The function looks the objects up by name, without checking their signatures or columns, so it could also change a user's
+-- object that has one of the names. New code must therefore call it only for the generated trigger functions. Their names
+-- are random, so no user's object has the same name.
 --
 -- The function also adds the names to the list of installed objects. That list is kept in the body of the function
 -- outbox_object_names, so adding names means replacing outbox_object_names. The list is not kept in a table, because it has
@@ -10729,8 +10889,9 @@ COMMENT ON FUNCTION outbox_secure_objects(text[]) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Creates an outbox that is partitioned by day, and returns its table. An administrator calls it for an outbox of RETAINED
--- events, whose old rows can then be removed by dropping whole partitions.
+-- Creates an outbox that is partitioned by day, and returns its table. An administrator calls it for an outbox whose rows
+-- stay in the table after they are published (the write mode RETAINED). Old rows can then be removed by dropping whole
+-- partitions.
 --
 -- The function creates the table unless it exists, and the partitions from today (UTC) to days_ahead days later. It then
 -- calls outbox_create, which registers the outbox with slot_name, publication_name and the number of shards, and generates
@@ -11326,7 +11487,8 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Discards parked events, so that the relay does not publish them and continues with the later events of their aggregates.
--- Returns the number of discarded events. Operators call it, directly or through outboxctl parked discard.
+-- A parked event is one that the relay cannot send, and that waits for an operator. The function returns the number of
+-- discarded events. Operators call it, directly or through outboxctl parked discard.
 --
 -- Each event must be parked, or must be waiting for its topic to become available. If any event is in another state, the
 -- function fails and changes nothing, because that event may be in flight to Kafka at this moment.
@@ -11340,11 +11502,12 @@ EXECUTE pg_catalog.replace($source$
 -- 1. It deletes the events' entries from <outbox>_parked, which the polling relay uses, and from outbox_held, which the CDC
 --    relay uses. A transient event has no row in the outbox, so the event is then gone.
 -- 2. It marks the events that do have a row in the outbox as published.
--- 3. It prunes outbox_discarded. An entry is deleted if housekeeping has deleted the entry's event from the outbox.
+-- 3. It prunes outbox_discarded. An entry is no longer needed once the cleanup of old events has deleted its event from the
+--    outbox.
 -- 4. It records the IDs of the discarded events in outbox_discarded.
 --
--- The caller may lack the privilege for steps 3 and 4, because earlier releases of admin/1_roles.sql grant nothing on
--- outbox_discarded. The function then skips both steps, and raises a warning.
+-- The caller may lack the privilege for steps 3 and 4, because previously released versions of admin/1_roles.sql grant
+-- nothing on outbox_discarded. The function then skips both steps, and raises a warning.
 CREATE FUNCTION outbox_discard(event_ids uuid[], outbox regclass DEFAULT 'outbox')
 RETURNS integer
 LANGUAGE plpgsql
@@ -11403,9 +11566,10 @@ COMMENT ON FUNCTION outbox_discard(uuid[], regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the table <outbox>_parked, in which the polling relay tracks an outbox's parked events. The public functions
--- outbox_release, outbox_discard and outbox_correct call this function. Each of them passes its own name as "called", so
--- that the error messages can show that name.
+-- Returns the table <outbox>_parked, in which the polling relay tracks an outbox's parked events. A parked event is one
+-- that the relay cannot send, and that waits for an operator. The public functions outbox_release, outbox_discard and
+-- outbox_correct call this function. Each of them passes its own name as "called", so that the error messages can show that
+-- name.
 --
 -- A missing table is not always an error, because the CDC relay parks events in outbox_held instead. If the table is
 -- missing, the result depends on whether outbox_held could have the events:
@@ -11441,8 +11605,11 @@ EXECUTE pg_catalog.replace($source$
 -- calls this function.
 --
 -- Notifications have two costs. They slow concurrent writers, because PostgreSQL commits notifying transactions one at a
--- time. And a notifying transaction cannot run PREPARE TRANSACTION. The trigger fires for every insert, including that of a
--- transient event, but the CDC relay needs no notifications. The trigger should therefore exist only on a polled outbox.
+-- time. And a notifying transaction cannot run PREPARE TRANSACTION.
+--
+-- The trigger should therefore exist only on an outbox that the polling relay reads. The CDC relay needs no notifications,
+-- but the trigger would still fire for every insert. That includes the insert of a transient event, whose row is deleted
+-- again at once.
 --
 -- The function waits at most 2 seconds for its lock on the outbox, because writers queue behind a lock request. Two seconds
 -- are long enough for PostgreSQL to cancel an autovacuum that blocks the lock, which it does after deadlock_timeout (1
@@ -11529,7 +11696,8 @@ $source$, 'outbox_home', home);
 EXECUTE pg_catalog.replace($source$
 -- Shows how far the polling relay has got in an outbox, for the view outbox_status. "oldest" is the creation time of the
 -- first unpublished row, in the order of the column "position". "oldest_sendable" is the creation time of the first
--- unpublished row that is not parked. Each result is infinity if there is no such row.
+-- unpublished row that is not parked. Each result is infinity if there is no such row. A row is parked if the relay has
+-- failed to send it and has stopped retrying.
 CREATE FUNCTION outbox_polled_until(outbox regclass, OUT oldest timestamptz, OUT oldest_sendable timestamptz)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -11593,12 +11761,13 @@ $function$;
 COMMENT ON FUNCTION outbox_polling_register(regclass, boolean) IS
   'Private: registers the polling relay, and returns a warning for its log or NULL.';
 
--- Deletes the obsolete flags of a polled outbox. A flag is a row of outbox_fallback that marks an outbox row as a fallback
--- row. The flag is obsolete once its outbox row is published or deleted.
+-- Deletes the obsolete flags of a polled outbox. A flag is an entry in outbox_fallback that tells a CDC relay to read a row
+-- from the outbox table instead of from the slot. The flag is obsolete once its outbox row is published or deleted.
 --
 -- The function outbox_prune_flags has the same purpose, but examines all flags at once. This variant limits its work,
 -- because outbox_polling_register calls it repeatedly. It examines the flags in pages of 1,000, and stops after 300 pages
--- or after a page without an obsolete flag. The next call continues after the last page that was examined.
+-- or after a page without an obsolete flag. The next call continues after the last page that was examined, or starts at the
+-- beginning if this call has reached the end of the flags.
 --
 -- Several tasks of the polling relay can call the function at the same time, so it tries to take an advisory lock for the
 -- outbox. If another task holds the lock, that task is already doing this work, and the function returns at once.
@@ -11679,10 +11848,11 @@ COMMENT ON FUNCTION outbox_release(uuid[], regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Pauses a restore of safety copies while any slot is close to its WAL limit, max_slot_wal_keep_size. The script
--- admin/3_slot.sql calls this function before each batch of copies that it restores. Restoring writes WAL, which every slot
--- of the server has to retain, so a restore could invalidate a slot. Waiting helps because a slot whose reader is running
--- releases that WAL after a while.
+-- Pauses a restore of safety copies while any slot is close to its WAL limit, max_slot_wal_keep_size. A safety copy is a
+-- stored copy of an event, from which the event is restored after its slot was lost. The script admin/3_slot.sql calls this
+-- function before each batch of copies that it restores. Restoring writes WAL, which every slot of the server has to
+-- retain, so a restore could invalidate a slot. Waiting helps because a slot whose reader is running releases that WAL
+-- after a while.
 --
 -- A slot's "headroom" (safe_wal_size) is the number of bytes of WAL that can still be written before the slot exceeds the
 -- limit. A slot's "reserve" is the headroom that the slot must have for the restore to continue. By default, the reserve is
@@ -11853,9 +12023,9 @@ EXECUTE pg_catalog.replace($source$
 -- Marks a slot as being in repair, so that writers and OutboxCdcSource do not use it until outbox_end_repair is called. The
 -- script recovery/repair_slot.sql calls this function before it changes or drops the slot.
 --
--- The function also prepares for the possible gap that the repair may later record. A gap covers the period whose events
--- may be lost. It normally excludes the time during which writers were meant to store safety copies, because the events of
--- that time can be restored from their copies.
+-- The repair may later record a gap, which is a period whose events may be lost. A gap normally excludes the time during
+-- which writers were meant to store safety copies. A safety copy is a row of outbox_copies from which a lost event can be
+-- restored.
 --
 -- That exclusion is unsafe if a program other than the connector has advanced the slot, because writers may then have
 -- stopped storing copies. For example, they stop when Debezium's PostgresConnector takes over the slot.
@@ -11882,9 +12052,9 @@ EXECUTE pg_catalog.replace($source$
 -- outbox tables. The function takes these steps:
 --
 -- 1. It fails if the slot needs a repair before it can be read, for example because it is invalidated or undecodable.
--- 2. It records a possible gap if events may already have been lost. That is the case if the slot is missing, or if the
---    slot was recreated or advanced past WAL that the connector had not read. The gap must be recorded at this point,
---    because retiring the slot removes the evidence of such a loss.
+-- 2. It records a possible gap, which is a warning in outbox_status that events may have been lost. It does so if the slot
+--    is missing, or if the slot was recreated or advanced past WAL that the connector had not read. The gap must be
+--    recorded at this point, because retiring the slot removes the evidence of such a loss.
 -- 3. It sets outbox_registry.retired_after for each outbox of the slot. The value is the last "position" that the outbox's
 --    sequence has assigned, so it marks where the retirement began.
 -- 4. It regenerates the write functions of those outboxes. While retired_after is set, the write functions leave every
@@ -11954,8 +12124,9 @@ EXECUTE pg_catalog.replace($source$
 -- then, the slot either can be decoded or is gone. outbox_begin_retirement, which prepares a slot for being dropped on
 -- purpose, also calls this function if it finds that the slot is already gone.
 --
--- - If the slot is gone, the function records a possible gap. It does not restore the slot's safety copies, because
---   admin/3_slot.sql does that later, in batches.
+-- - If the slot is gone, the function records a "possible gap", which is a warning that some events may never reach Kafka.
+--   It does not restore the slot's undelivered events from their copies in outbox_copies, because admin/3_slot.sql does
+--   that later, in batches.
 -- - If the slot exists, the function records that the slot can be decoded with "publication", and that its repair has
 --   ended. The function also records a possible gap if the slot has moved past WAL that the connector had not read.
 --
@@ -12022,13 +12193,13 @@ COMMENT ON FUNCTION outbox_event_of_message(regclass, bytea, timestamp with time
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Converts an insert that was decoded from a slot into the format of a safety copy in outbox_copies, which is a JSON object
--- with one member per outbox column. "column_texts" maps each column's name to its value as text. outbox_restore_events and
--- outbox_cdc_copy call this function.
+-- Converts an insert that was decoded from a slot into the format in which outbox_copies stores an event. That format is a
+-- JSON object with one member per outbox column. "column_texts" maps each column's name to its value as text.
+-- outbox_restore_events and outbox_cdc_copy call this function.
 --
 -- It returns NULL if the insert lacks one of the six columns of an event, which happens if the publication's column list
 -- omits that column. Such an event is not lost. While the publication lacks an event column, writers keep their rows in the
--- outbox as fallback rows.
+-- outbox table, and the relay later publishes the events from there.
 CREATE FUNCTION outbox_event_of_row(outbox regclass, column_texts jsonb) RETURNS json
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -12049,16 +12220,17 @@ $source$, 'outbox_home', home);
 EXECUTE pg_catalog.replace($source$
 -- Records that slots are retired. To retire a slot is to drop it on purpose, so that the outbox's events are kept in the
 -- outbox table instead. The script recovery/retire_slot.sql first makes the writers leave new events in the outbox tables.
--- It then copies the slots' undelivered events into those tables, as fallback rows. Finally, it calls this function in the
--- transaction that drops the slots.
+-- It then copies the slots' undelivered events into those tables as "fallback rows", which a relay later publishes from the
+-- table. Finally, it calls this function in the transaction that drops the slots.
 --
 -- The function takes these steps:
 --
 -- 1. It fails if another session has cancelled the retirement in the meantime. After a cancellation, writers rely on one of
 --    the slots again to deliver their events.
--- 2. It sets published_at on the RETAINED rows that the slots have delivered, as explained below.
--- 3. It turns the safety copies of lost events into fallback rows, and deletes the other copies. An event is lost if the
---    slots can no longer deliver it, and are not known to have delivered it.
+-- 2. It sets published_at on the retained rows that the slots have delivered, as explained below. A retained row is one
+--    that stays in the outbox table after its delivery.
+-- 3. It turns the copies of lost events in outbox_copies into fallback rows, and deletes the other copies. An event is lost
+--    if the slots can no longer deliver it, and are not known to have delivered it.
 -- 4. It deletes the stored state of the slots.
 -- 5. It records the LSN and the time of the retirement in outbox_retirements.
 --
@@ -12069,9 +12241,12 @@ EXECUTE pg_catalog.replace($source$
 --   after the slots were created.
 -- - The position must be at most outbox_registry.retired_after, which is the last position before the retirement began.
 --
--- Some rows in that range have not been delivered. Their events are either in outbox_held, or were still waiting in a slot,
--- in which case the script has listed them in outbox_fallback. Step 2 therefore skips the rows that are listed in either
--- table. All other rows in the range have been delivered.
+-- Step 2 skips two kinds of row in that range, because they have not been delivered:
+--
+-- - Rows whose events a slot still holds. The script has listed these rows in outbox_fallback.
+-- - Rows whose events wait in outbox_held, the table of the events that the CDC relay could not send yet.
+--
+-- All other rows in the range have been delivered.
 CREATE FUNCTION outbox_forget_slots(slots text[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -12117,12 +12292,13 @@ COMMENT ON FUNCTION outbox_forget_slots(text[]) IS 'Private: part of the files i
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records a possible gap for the outboxes of a slot. The view outbox_status shows "reason" to the operator. The callers of
--- this function are OutboxCdcSource, outboxctl and other functions of this schema.
+-- Records a possible gap, which is a period whose events may have been lost, for the outboxes of a slot. The view
+-- outbox_status shows "reason" to the operator. The callers of this function are OutboxCdcSource, outboxctl and other
+-- functions of this schema.
 --
--- A gap covers the period during which events may have been lost. This function records the whole period, even if some of
--- the events in that period have safety copies. To record the loss of a slot, callers use outbox_record_gap instead. That
--- function can leave out the part of the period in which every event has a copy, because those events can be restored.
+-- This function records the whole period, even if some of its events have safety copies. A safety copy is a row of
+-- outbox_copies from which a lost event can be restored. To record the loss of a slot, callers use outbox_record_gap
+-- instead. outbox_record_gap can leave out the part of the period in which every event has a copy.
 CREATE FUNCTION outbox_note_gap(slot text, reason text) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -12136,10 +12312,13 @@ COMMENT ON FUNCTION outbox_note_gap(text, text) IS 'Private: records a possible 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records a possible gap for each shard whose slot is lost, which means missing or invalidated. "slot" is the slot name
--- without the shard's suffix, and "shards" is the number of shards. admin/3_slot.sql, outbox_end_repair and
--- outbox_slot_gone call this function. Unlike outbox_slot_gone, this function does not restore safety copies, so the caller
--- can commit the gap before it starts to restore them.
+-- Records a possible gap for each shard whose slot is lost, which means missing or invalidated. A possible gap is a warning
+-- to the operator that the events of some period may never reach Kafka. "slot" is the slot name without the shard's suffix,
+-- and "shards" is the number of shards.
+--
+-- admin/3_slot.sql, outbox_end_repair and outbox_slot_gone call this function. outbox_slot_gone also restores undelivered
+-- events from their safety copies in outbox_copies. This function restores nothing, so the caller can commit the gap before
+-- it starts to restore events.
 --
 -- The table outbox_slots has a row for each known slot. This function deletes the row of a lost slot, and outbox_slot_made
 -- adds a row again after a new slot has been created. The function takes these steps:
@@ -12193,9 +12372,9 @@ COMMENT ON FUNCTION outbox_note_slot_gone(name, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records a possible gap for a slot that contains undecodable changes. Up to PostgreSQL 17, decoding fails at a change that
--- was written while the slot's publication did not exist. The script recovery/repair_slot.sql calls this function, and then
--- skips such changes.
+-- Records a "possible gap" for a slot that contains undecodable changes. A possible gap is a warning to the operator that
+-- some events may never reach Kafka. Up to PostgreSQL 17, decoding fails at a change that was written while the slot's
+-- publication did not exist. The script recovery/repair_slot.sql calls this function, and then skips such changes.
 --
 -- The function also discards two pieces of stored state, which would be wrong once the script has advanced the slot:
 -- - It clears outbox_slots.relay_lsn, the highest LSN that the relay has confirmed to the slot. The script advances the
@@ -12219,8 +12398,9 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns the changes that a slot holds up to the LSN "upto": the inserts into "tables", and all transactional logical
--- decoding messages. It omits probes. It only peeks at the changes, so the slot does not advance. outbox_restore_events,
--- outbox_adopt and outboxctl use it to read undelivered events.
+-- decoding messages. It omits probes, which are the test rows that the connector writes to check the slot. The function
+-- only peeks at the changes, so the slot does not advance. outbox_restore_events, outbox_adopt and outboxctl use it to read
+-- undelivered events.
 --
 -- For an insert, the result has table_oid and column_texts, which maps each column's name to its value as text. For a
 -- logical decoding message, the result has prefix and content.
@@ -12326,16 +12506,16 @@ COMMENT ON FUNCTION outbox_read_string(bytea) IS 'Private: part of the files in 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records a possible gap for each outbox of a slot. The view outbox_status shows "reason" and the period of the gap to the
--- operator. outboxctl calls this function, and so do the functions that find that a slot is lost, cannot be decoded or has
--- been advanced.
+-- Records a possible gap for each outbox of a slot. A gap is a period whose events may not have reached Kafka. The view
+-- outbox_status shows "reason" and the period of the gap to the operator. outboxctl calls this function, and so do the
+-- functions that find that a slot is lost, cannot be decoded or has been advanced.
 --
--- is_slot_loss is true if the slot has lost events. An event that has a safety copy can still be restored, which has two
--- consequences:
+-- is_slot_loss is true if the slot has lost events. A lost event can still be restored if it has a safety copy, which is a
+-- backup in the table outbox_copies. That has two consequences:
 -- - The gap omits the time during which writers stored copies.
 -- - The function clears outbox_copying.read_from. That column holds the LSN since which the slot has skipped no WAL, and
---   outbox_restore_copies restores only the copies before that LSN. Clearing the column lets it restore the copies of the
---   lost events too.
+--   outbox_restore_copies restores only the copies before that LSN. Clearing the column makes the copies of the lost events
+--   "due" for restoring too.
 --
 -- Below, an event is called safe if Kafka has acknowledged it, or if outboxctl spill has moved or copied it into a table.
 -- For each outbox, the function does the following:
@@ -12420,8 +12600,11 @@ COMMENT ON FUNCTION outbox_record_gap(text, text, boolean) IS
 -- SET ROLE. From PostgreSQL 16 on, the creator of a role gets such a membership, which only lets the creator administer the
 -- role.
 --
+-- The function also lists every role, including PUBLIC, to which DELETE on the table has been granted, even if that role
+-- may not insert. This rule does not apply to the table's owner or to the role outbox_housekeeper.
+--
 -- A superuser can bypass all of our checks anyway, so being a superuser is not a reason to be listed. A superuser is listed
--- only if it is a member of a role that may insert and delete the rows.
+-- only because of such a grant, or as a member of a role that may insert and delete the rows.
 CREATE FUNCTION outbox_direct_writers(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -12562,9 +12745,11 @@ EXECUTE pg_catalog.replace($source$
 --    that tells the operator to create a slot. That hint would be misleading, because a polling relay does not read a slot.
 -- 3. It deletes the outbox's entry in outbox_marks if a row above the baseline may not have reached the slot after all (see
 --    outbox_discard_stale_marks).
--- 4. It calls outbox_resend_rows, which sends the rows.
+-- 4. It calls outbox_resend_rows, which sends the rows. If keep_rows is true, it first calls outbox_require_sequence_ahead,
+--    so that the next batch does not send the same rows again.
 -- 5. After the last batch, it calls outbox_prune_flags, if the caller may execute that function. outbox_prune_flags deletes
---    the obsolete entries of outbox_fallback, the table that lists the fallback rows.
+--    the obsolete entries of outbox_fallback, the table that lists the fallback rows. A fallback row is an event that was
+--    left in the outbox table because the slot could not deliver it.
 CREATE FUNCTION outbox_resend(
   keep_rows boolean, batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox',
   slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL) RETURNS integer
@@ -12662,8 +12847,8 @@ COMMENT ON FUNCTION outbox_require_sequence_ahead(regclass) IS 'Private: part of
 --    outbox_marks. The lock also blocks outbox_mark_published, the housekeeping function that marks delivered rows as
 --    published.
 -- 2. It deletes and reinserts the rows in one statement. A row must be deleted before it is reinserted, or its ID would be
---    in the table twice. The INSERT reads the deleted rows from the CTE "kept". Its ORDER BY makes it read all of them
---    before it inserts the first one, so the DELETE has finished by then.
+--    in the table twice. The INSERT reads the deleted rows from the CTE "kept". The INSERT sorts these rows, and the sort
+--    reads all of them before the first one is inserted. The DELETE has therefore finished by then.
 -- 3. If keep_rows is false, it deletes the reinserted rows at once. In this case, step 2 has inserted the rows with
 --    published_at already set, as outbox_write does for a TRANSIENT event.
 -- 4. It checks the slot a second time, because resending large rows takes a while, and the slot may have been lost in the
@@ -12762,13 +12947,15 @@ COMMENT ON FUNCTION outbox_resend_rows(boolean, integer, regclass, name, name, i
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Reads a slot's events up to the LSN "upto", and writes them into their outbox tables as fallback rows. The slot does not
--- advance. The scripts recovery/repair_slot.sql and recovery/retire_slot.sql call this function before they advance or drop
--- a slot. "reader" is the role with which the function reads the slot. That role has the REPLICATION privilege.
+-- Reads a slot's events up to the LSN "upto", and writes them into their outbox tables as fallback rows. A fallback row is
+-- an event that the relay reads from the outbox table instead of the slot. The function does not advance the slot. The
+-- scripts recovery/repair_slot.sql and recovery/retire_slot.sql call this function before they advance or drop a slot.
+-- "reader" is the role with which the function reads the slot. That role has the REPLICATION privilege.
 --
 -- The function takes these steps:
 -- 1. The slot may have skipped undelivered events, for example because it was recreated. The function restores those events
---    from their safety copies. It does so first because they are older than the events that the slot still holds.
+--    from their safety copies, which are backups in the table outbox_copies. It does so first because the skipped events
+--    are older than those that the slot still holds.
 -- 2. The function reads the slot's inserts and logical decoding messages. Every slot receives every message of the
 --    database, including those for other slots. The function therefore takes only the messages that OutboxCdcSource would
 --    accept from this slot.
@@ -12824,7 +13011,9 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Turns the safety copies of one shard of an outbox into fallback rows, oldest first, and returns the number of copies that
--- it has processed. outbox_restore_copies and outbox_restore_events call it.
+-- it has processed. A safety copy is a backup of an event in the table outbox_copies. A fallback row is an event that the
+-- relay reads from the outbox table instead of the slot. outbox_restore_copies and outbox_restore_events call this
+-- function.
 --
 -- - "of_shards" is the number of shards, and "of_shard" is the shard's index. outbox_restore_events is a special case. It
 --   reads events from a slot, and stores them as temporary copies that have 0 as both the number of shards and the index.
@@ -12833,10 +13022,10 @@ EXECUTE pg_catalog.replace($source$
 -- - "max_rows" limits the call to one batch of at most that many copies. The total size of the batch is limited too, to
 --   about max_rows * 2 KB, which limits the WAL that one call writes. If max_rows is NULL, all selected copies are
 --   restored.
--- - "flag_lsn" decides when the restored rows are published. Each fallback row has an entry in the table outbox_fallback.
---   That entry is called a flag, and holds an LSN. The relay publishes the fallback row before any change that the slot has
---   at or after the flag's LSN. The flags of all restored rows get the LSN flag_lsn. If flag_lsn is NULL, each flag gets
---   the LSN at which the row's copy was written.
+-- - "flag_lsn" decides when the restored rows are due to be published. Each fallback row has an entry in the table
+--   outbox_fallback. That entry is called a flag, and holds an LSN. The relay publishes the fallback row before any change
+--   that the slot has at or after the flag's LSN. The flags of all restored rows get the LSN flag_lsn. If flag_lsn is NULL,
+--   each flag gets the LSN at which the row's copy was written.
 -- - "slot" is the slot for which the function records a possible gap if it has to drop a copy. A copy is dropped if a
 --   different event has the same ID.
 --
@@ -12895,8 +13084,8 @@ COMMENT ON FUNCTION outbox_restore_shard(text, regclass, integer, integer, pg_ls
 -- row is inserted. If that row has different content, it is a different event, and the copy counts as dropped. The result
 -- is the number of copies that were dropped because a different event has the same ID.
 --
--- Unless the outbox has a polling relay, the function also adds a flag for each row to outbox_fallback, so that the CDC
--- relay finds the row. The flag gets the LSN "flag_lsn", or the LSN of the copy if flag_lsn is NULL.
+-- Unless the outbox has a polling relay, the function also adds a flag for each unpublished row to outbox_fallback, so that
+-- the CDC relay finds the row. The flag gets the LSN "flag_lsn", or the LSN of the copy if flag_lsn is NULL.
 --
 -- A safety copy is a JSON object with one member per column. The function first builds the SQL that converts a copy to a
 -- row. Two kinds of column need special handling:
@@ -12908,8 +13097,10 @@ COMMENT ON FUNCTION outbox_restore_shard(text, regclass, integer, integer, pg_ls
 --   PostgreSQL uses the last of two members that have the same key.
 --
 -- The function then inserts the rows. The restored rows get negative values in the column "position", so that they come
--- before all rows that writers have left in the table. A held or spilled event is skipped, because it is already in
--- outbox_held. Inserting it into the outbox as well would change its place in the order of delivery.
+-- before all rows that writers have left in the table. The function skips an event that is already in the table
+-- outbox_held. Such an event is either "held", because the relay cannot send it yet, or "spilled", because outboxctl spill
+-- has moved it out of the slot. Inserting the event into the outbox as well would change its place in the order of
+-- delivery.
 --
 -- If the outbox rejects a row, the function raises the error again with a new message, because the details of the original
 -- error contain the event's data.
@@ -13030,10 +13221,12 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Records a possible gap for a slot that is missing or invalidated, and restores the slot's safety copies to the outbox as
--- fallback rows. It also deletes the slot's entries in outbox_marks, from which the housekeeping function
--- outbox_mark_published decides which outbox rows the relay has read from the slot. The result is true if there was
--- anything to record, restore or delete. "slot" is the slot name without the shard's suffix, and "shards" is the number of
--- shards.
+-- fallback rows. A safety copy is a backup of an event in the table outbox_copies. A fallback row is an event that the
+-- relay reads from the outbox table instead of the slot.
+--
+-- The function also deletes the slot's entries in outbox_marks, from which the housekeeping function outbox_mark_published
+-- decides which outbox rows the relay has read from the slot. The result is true if there was anything to record, restore
+-- or delete. "slot" is the slot name without the shard's suffix, and "shards" is the number of shards.
 --
 -- The script admin/3_slot.sql calls this function before it creates a slot. An administrator who creates a slot by hand
 -- must also call this function first, and must commit that call before creating the slot. The order matters because
@@ -13081,13 +13274,15 @@ EXECUTE pg_catalog.replace($source$
 -- 2. It calls outbox_end_retirement (see below), so that writers use the new slot if an earlier one was taken out of use.
 --    That call updates outbox_registry, and must come before any change to outbox_marks. A connector also locks
 --    outbox_registry before outbox_marks, so the opposite order could deadlock.
--- 3. It restores the remaining safety copies. The recovery of a lost slot has already restored the committed copies. But a
---    transaction that was open while the slot was missing may have committed more copies since then.
--- 4. If the slot is a replacement for an earlier slot of the same name, it records the LSN at which the new slot begins.
---    When the connector starts, that LSN shows whether the slot has been recreated or advanced in the meantime.
+-- 3. It restores the remaining safety copies, which are copies of events that writers store in case the slot is lost. The
+--    recovery of a lost slot has already restored the committed copies. But a transaction that was open while the slot was
+--    missing may have committed more copies since then.
+-- 4. If the slot is a replacement for one that the connector OutboxCdcSource has read under the same name, the function
+--    records the LSN at which the new slot begins. When the connector starts, that LSN shows whether the slot has been
+--    recreated or advanced in the meantime.
 -- 5. It records the marks of each outbox in the publication. It skips an outbox whose number of shards is being changed.
---    Such an outbox has marks for another number of shards. The slots of the old shards are still being read, so those
---    marks must stay. outbox_change_shards takes them over when it switches the outbox to the new shards.
+--    That outbox already has marks for the old set of shards. The slots of the old set are still being read, so those marks
+--    must stay. outbox_change_shards takes over those marks when it switches the outbox to the new set.
 CREATE FUNCTION outbox_slot_made(slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', only_without_marks boolean DEFAULT false, shards integer DEFAULT 1) RETURNS integer
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -13324,12 +13519,12 @@ COMMENT ON FUNCTION outbox_check_names(text, text, text, integer) IS 'Private: p
 -- Creates an empty copy of the table "original", and returns the copy. outbox_create calls it, and passes the table
 -- "outbox" that the migrations have created.
 --
--- If a table with the requested name exists, the function returns that table instead. The existing table can be an outbox
--- of this installation, perhaps partitioned or with further columns, or it can be somebody's unrelated table. The function
--- therefore first checks that the existing table meets these conditions:
+-- If a table with the requested name exists, the function returns that table instead. The existing table can be one of our
+-- outboxes, perhaps partitioned or with more columns, or it can be somebody's unrelated table. The function therefore first
+-- checks that the existing table meets these conditions:
 --
--- 1. Its owner is the current user or the owner of the original table. The write functions run with the privileges of the
---    table's owner, so only these two roles are trusted. The function's body calls such a role "one of us".
+-- 1. Its owner is "one of us", which means the current user or the owner of the original table. The write functions run
+--    with the privileges of the table's owner, so only these two roles are trusted.
 -- 2. It has the first nine columns of the original table, which are the standard columns of an outbox. Any further columns
 --    of the original table were added by a service for its own use, so the existing table does not need them.
 -- 3. It has those CHECK constraints of the original table whose names begin with "outbox_".
@@ -13423,7 +13618,8 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns whether a relation is an outbox that rows can be written to. It must be a table with the nine standard columns of
--- an outbox, and must not be a view or a partition. The function does not check whether the table is registered.
+-- an outbox, and must not be a view or a partition. Its column "position" must be an identity column. The function does not
+-- check whether the table is registered.
 --
 -- The housekeeping functions use it to check their arguments. Queries of outbox_registry use it to skip the rows of tables
 -- that have been dropped.
@@ -13470,10 +13666,11 @@ EXECUTE pg_catalog.replace($source$
 --    This function therefore stores a deadline in the registry's column messages_until, which lets the relay accept
 --    messages for up to one more day.
 -- 3. It cleans up each of this outbox's slots that OutboxCdcSource has left. The connector counts as having left a slot if
---    every outbox of the slot has the relay "polling" or "unknown". The function makes writers stop storing safety copies
---    for such a slot. It also deletes the connector's records of the slot, which are its heartbeats and its values in
---    outbox_slots. Old heartbeats would make the slot look stalled. The values in outbox_slots include the connector's last
---    confirmed LSN. If the slot later advanced beyond that LSN, it would look as if the slot had skipped WAL.
+--    every outbox of the slot has the relay "polling" or "unknown". For such a slot, the function makes writers stop
+--    storing safety copies, which preserve events in case the slot is lost. The function also deletes the connector's
+--    records of the slot, which are its heartbeats and its values in outbox_slots. Old heartbeats would make the slot look
+--    stalled. The values in outbox_slots include the connector's last confirmed LSN. If the slot later advanced beyond that
+--    LSN, it would look as if the slot had skipped WAL.
 CREATE FUNCTION outbox_set_relay(relay text, messages boolean DEFAULT NULL, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -13652,8 +13849,8 @@ $source$, 'outbox_home', home);
 EXECUTE pg_catalog.replace($source$
 -- Returns whether a running replay still has to send a row that was created in a given period. A replay is an operator's
 -- request to publish retained events again. The period runs from "starts" up to, but not including, "ends".
--- outbox_drop_partitions calls this function with the period of each daily partition, and keeps the partition if the result
--- is true.
+-- outbox_partition_kept_because calls this function with the period of a daily partition. outbox_drop_partitions keeps the
+-- partition if the result is true.
 CREATE FUNCTION outbox_is_replaying_day(outbox regclass, starts timestamptz, ends timestamptz) RETURNS boolean
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -13760,11 +13957,11 @@ EXECUTE pg_catalog.replace($source$
 -- is false if the event is so large that the outbox's size limit leaves no room for those headers.
 --
 -- The function leaves out these rows:
--- - Rows that the relay has yet to send from the table. Under CDC these are the fallback rows, and under polling they are
---   all unpublished rows.
+-- - Rows that the relay has yet to send from the table. Under polling, these are all unpublished rows. Under CDC, they are
+--   the fallback rows, which are listed in outbox_fallback because the relay cannot rely on the slot to deliver them.
 -- - Copies that an earlier replay has made. With the polling relay, a replay works by inserting a copy of each selected
 --   row. Such a copy has the header __outbox.eventId.
--- - Parked events that an operator has discarded, unless the argument "ids" names them.
+-- - Events that an operator has discarded, unless the argument "ids" names them.
 CREATE FUNCTION outbox_replay_events(
   ids uuid[] DEFAULT NULL, aggregate_type text DEFAULT NULL, aggregate_id text DEFAULT NULL, event_type text DEFAULT NULL,
   since timestamptz DEFAULT NULL, until timestamptz DEFAULT NULL, outbox regclass DEFAULT 'outbox')
@@ -14084,7 +14281,8 @@ EXECUTE pg_catalog.replace($source$
 -- If the rows cannot be sent through the slot, the outcome depends on the kind of relay in outbox_registry:
 -- - The kind "unknown" means that no relay has registered, or that Debezium's PostgresConnector reads the outbox. The
 --   function then leaves the rows as they are.
--- - With any other kind, the function turns the rows into fallback rows.
+-- - With any other kind, the function turns the rows into fallback rows, which the CDC relay reads from the outbox table
+--   instead of from the slot.
 CREATE FUNCTION outbox_replay_unmarked() RETURNS trigger
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -14126,9 +14324,9 @@ COMMENT ON FUNCTION outbox_replay_unmarked() IS 'Private: replays the collected 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Stores a batch of spilled changes in outbox_held. A change is an insert or a logical decoding message that "outboxctl
--- spill" has read from the slot. That command calls this function, and must call outbox_cdc_spill_confirm at the end of the
--- same transaction.
+-- Stores a batch of spilled changes in outbox_held. A change is an insert or a logical decoding message. To spill changes
+-- is to move them from a stalled slot into that table, so that PostgreSQL can release their WAL. The command "outboxctl
+-- spill" calls this function, and must call outbox_cdc_spill_confirm at the end of the same transaction.
 --
 -- Each array except "relations" has one element per change:
 -- - "outboxes" holds the OID of the change's table, or 0 if the change belongs to no registered outbox.
@@ -14138,7 +14336,7 @@ EXECUTE pg_catalog.replace($source$
 -- - "relation_numbers" holds an index into "relations", which contains the pgoutput messages that describe the tables.
 --
 -- Each row of outbox_held must belong to an outbox. If a change has 0 in "outboxes", it is therefore stored under one of
--- the slot's outboxes (default_outbox). outbox_cdc_hold does the same for held events.
+-- the slot's outboxes (default_outbox). outbox_cdc_hold does the same when it stores events that the relay cannot send yet.
 --
 -- The changes get consecutive numbers in the column outbox_held.place, which records their order.
 --
@@ -14297,9 +14495,10 @@ COMMENT ON FUNCTION outbox_cdc_spill_state(text, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Deletes a range of a slot's spilled changes from outbox_held. A change is an event or a heartbeat. The connector
--- OutboxCdcSource calls this function after it has delivered those changes, or has stored them again as parked or held
--- events.
+-- Deletes a range of a slot's spilled changes from outbox_held. A spilled change is an event or a heartbeat that outboxctl
+-- spill has moved from a stalled slot into that table. The connector OutboxCdcSource calls this function once it has dealt
+-- with each change in the range. It has either delivered the change, or stored it again as a held event, which waits in
+-- outbox_held until it can be sent.
 --
 -- The column "place" numbers the spilled changes in the order in which the slot has sent them. These numbers are negative.
 -- The range consists of the places that are greater than the argument "after", and at most the argument "upto". The
@@ -14313,9 +14512,9 @@ EXECUTE pg_catalog.replace($source$
 -- 2. It deletes the changes.
 -- 3. It sets published_at in the outbox rows of some delivered RETAINED events. Normally the housekeeping function
 --    outbox_mark_published does that. But that function skips the rows whose position is at most outbox_marks.baseline,
---    because they may have been written before the current slot was created. A skipped row would be reported as missed,
---    although its event has been delivered. This step therefore marks the delivered rows that outbox_mark_published would
---    skip.
+--    because they may have been written before the current slot was created. A skipped row would be reported as missed by
+--    the slot, although its event has been delivered. This step therefore marks the delivered rows that
+--    outbox_mark_published would skip.
 CREATE FUNCTION outbox_cdc_spilled_delete(slot text, after bigint, INOUT upto bigint, OUT events bigint)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
@@ -14358,13 +14557,16 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns the next page of a slot's spilled changes to the connector OutboxCdcSource, in the order in which the slot
--- delivered them. A change is a spilled event or heartbeat. The column "place" is the change's sequence number, and the
--- page begins with the first change whose place is greater than the argument "after". The page ends after "max_rows"
--- changes, or with the change that brings the page's size to at least "max_bytes".
+-- delivered them. A spilled change is an event or a heartbeat that "outboxctl spill" has moved from the slot to the table
+-- outbox_held.
+--
+-- The column "place" is the change's sequence number, which is negative for spilled changes. The page begins with the first
+-- change whose place is greater than the argument "after". The page ends after "max_rows" changes, or with the change that
+-- brings the page's size to at least "max_bytes".
 --
 -- "session" identifies the connector's current connection to the slot. The connector must have registered that session with
--- outbox_cdc_spill_reader. This function fails if a spill has run since that registration, or if another session has been
--- registered.
+-- outbox_cdc_spill_reader. This function fails if "outboxctl spill" has moved more changes since that registration, or if
+-- another session has been registered.
 --
 -- In the result, "micros" is the commit time in microseconds since 1970. "change" is the pgoutput message with the change
 -- itself, or NULL for a heartbeat. "relation" is the pgoutput message that describes the change's table.
@@ -14396,7 +14598,8 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns the sequence number (outbox_held.place) of the first spilled change of a transaction, or NULL if the slot has no
--- spilled change of that transaction. The transaction is identified by its ID and by its commit time, in microseconds since
+-- spilled change of that transaction. A spilled change is an event or a heartbeat that "outboxctl spill" has moved from the
+-- slot to the table outbox_held. The transaction is identified by its ID and by its commit time, in microseconds since
 -- 1970.
 --
 -- The connector OutboxCdcSource calls this function when it connects to the slot. The connector's offset in Kafka Connect
@@ -14479,13 +14682,14 @@ COMMENT ON FUNCTION outbox_cdc_keep_quarantined(text, uuid, jsonb, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Counts an outbox's missed rows, as outbox_missed_rows does, but examines at most 1,000 rows per call. It serves callers
--- that repeat the check often: the view outbox_status, and the CDC relay with each heartbeat.
+-- Counts an outbox's missed rows, which are unpublished rows that the slot may never have seen and that the relay will not
+-- send. Unlike outbox_missed_rows, this function examines at most 1,000 rows per call. It serves callers that repeat the
+-- check often: the view outbox_status, and the CDC relay with each heartbeat.
 --
--- A "candidate" is an unpublished row that was written before the slot could see it. The relay still delivers a candidate
--- that is a fallback row or a held event, because it reads those from tables instead of from the slot. Every other
--- candidate is a missed row. The result "missed" is the number of missed rows among the examined candidates. If the result
--- "is_finished" is false, more candidates may follow, so that number is only a lower bound.
+-- A "candidate" is an unpublished row that may have been written before the slot was created. The relay delivers two kinds
+-- of candidates without the slot: fallback rows, which outbox_fallback lists, and held events, which wait in outbox_held.
+-- Every other candidate is a missed row. The result "missed" is the number of missed rows among the examined candidates. If
+-- the result "is_finished" is false, more candidates may follow, so that number is only a lower bound.
 --
 -- The function examines the candidates in the order of the column "position". It starts at a stored position, which is
 -- called the bookmark. If "advances" is true, the function then moves the bookmark to the first missed row, or past the
@@ -14551,10 +14755,12 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns the number of an outbox's fallback rows and the creation time of the oldest, for the view outbox_status. "shards"
--- is the outbox's number of shards.
+-- is the outbox's number of shards. A fallback row is an event that the relay has to read from the outbox table instead of
+-- from the slot, for example because no slot was working when the event was written.
 --
--- Each fallback row has a flag, which is an entry in outbox_fallback. A flag can outlive its row, so the function does not
--- just count the flags, but looks up their rows. Above 10,000 rows, it estimates the number instead.
+-- Each fallback row has a flag, which is an entry in outbox_fallback. A flag can remain after its row has been published or
+-- deleted. The function therefore looks up the row of each flag, and counts only the unpublished rows. Above 10,000 rows,
+-- it estimates the number instead.
 CREATE FUNCTION outbox_count_fallback(outbox regclass, shards integer, OUT events bigint, OUT oldest timestamptz)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
@@ -14585,8 +14791,8 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns the number of an outbox's events in outbox_held whose column "state" has one of the given values, such as
--- "parked" or "spilled". Above 10,000 events, it estimates the number instead of counting further. The view outbox_status
--- uses it to count the parked events.
+-- "parked". That table holds undelivered events that have been taken out of the slot. Above 10,000 events, the function
+-- estimates the number instead of counting further. The view outbox_status uses this function to count the parked events.
 CREATE FUNCTION outbox_count_held(outbox regclass, states text[]) RETURNS bigint
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
@@ -14725,7 +14931,8 @@ EXECUTE pg_catalog.replace($source$
 -- function outbox_baseline returns a position above which the slot has seen every row. An unpublished row at or below that
 -- position counts as missed.
 --
--- Fallback rows and held events do not count, because the relay reads them from tables instead of from the slot.
+-- A row is not counted if it is listed in outbox_fallback, or if its event is stored in outbox_held. The relay reads these
+-- events from tables, so it delivers them without the slot.
 CREATE FUNCTION outbox_missed_rows(outbox regclass)
 RETURNS bigint
 LANGUAGE plpgsql
@@ -14753,8 +14960,11 @@ COMMENT ON FUNCTION outbox_missed_rows(regclass) IS 'Private: the exact number, 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the oldest of an outbox's events in outbox_held that have the state "of_state", such as "parked" or "spilled". It
--- returns no row if there is no such event. The view outbox_status uses it to report how long events have waited, and why.
+-- Returns the oldest of an outbox's events in outbox_held that have the state "of_state". It returns no row if there is no
+-- such event. The view outbox_status uses the result to report how long events have waited, and why.
+--
+-- outbox_held stores events that still have to be sent to Kafka. For example, an event has the state "parked" if the relay
+-- cannot send it, and "spilled" if "outboxctl spill" has moved it out of a stalled slot.
 CREATE FUNCTION outbox_oldest_held(outbox regclass, of_state text)
 RETURNS TABLE (committed_at timestamptz, event_id uuid, topic text, reason text)
 LANGUAGE sql STABLE
@@ -14773,12 +14983,13 @@ EXECUTE pg_catalog.replace($source$
 -- columns. For each outbox, the function does the following:
 --
 -- 1. It looks for problems, such as a missing slot, and reports the first one that it finds. It also counts the fallback
---    rows.
--- 2. It counts the events that the polling relay has parked. For a polled outbox, it also finds the oldest unpublished row
---    that is not parked. The age of that row shows whether the relay is late.
+--    rows, which are events that stay in the outbox table because the slot cannot deliver them.
+-- 2. It counts the events that the polling relay has parked, that is, has stopped trying to send. For a polled outbox, it
+--    also finds the oldest unpublished row that is not parked. The age of that row shows whether the relay is late.
 -- 3. For an outbox that is not polled, it uses the heartbeats to find the time up to which the slowest shard has delivered
 --    events.
--- 4. It includes the parked, held and spilled events of the CDC relay, which are in outbox_held.
+-- 4. It includes the CDC relay's events in the table outbox_held. These events are parked, are waiting behind a parked
+--    event or for their topic, or have been moved out of the slot by outboxctl spill.
 -- 5. It converts the times to ages, and appends the affected period to the text of a possible gap.
 --
 -- Step 2 uses a single statement, so that both of its results come from one snapshot. Suppose that an operator is releasing
@@ -14932,7 +15143,7 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns the message of the first problem that outbox_find_problem finds with an outbox, or NULL if there is none. The
--- relays log that message as a warning.
+-- relays log that message as a warning. The view outbox_status also gets its problems from outbox_find_problem.
 CREATE FUNCTION outbox_relay_problem(outbox regclass) RETURNS text
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
@@ -15080,13 +15291,13 @@ COMMENT ON FUNCTION outbox_note_topics(regclass, text, text[]) IS 'Private: reco
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the text of an SQL condition that is true if the outbox accepts a topic as an explicit topic. An explicit topic
--- is a topic that a writer names for an event. The condition tests a variable or column named "topic". The condition
--- becomes part of the generated write functions, and other functions use it to list or check the accepted topics.
+-- Returns the text of an SQL condition that checks an explicit topic, which is a topic that a writer names for an event.
+-- The condition is true if the outbox accepts the topic in a variable or column named "topic". The condition becomes part
+-- of the generated write functions, and other functions use it to list or check the accepted topics.
 --
 -- Each relay lists the explicit topics that it publishes in its setting explicit.topics. That list is called the relay's
--- "declaration", and is stored in outbox_relay_topics. A topic is accepted only if it is in the declaration of every
--- current relay. The registry decides which relays are current:
+-- "declaration", and is stored in outbox_relay_topics. A topic is accepted only if it matches the declaration of every
+-- current relay. A relay that has not stored a declaration yet is ignored. The registry decides which relays are current:
 -- - A CDC relay is current if the registry says 'cdc' or 'switching', and the relay reads the slot of one of the outbox's
 --   shards. 'switching' means that both kinds of relay have registered.
 -- - The polling relays are current if the registry says 'polling' or 'switching'. They count as one relay, whose
@@ -15138,14 +15349,22 @@ EXECUTE pg_catalog.replace($source$
 -- Shows the state of each registered outbox: its relay, how late its events are, and any problem that needs an operator.
 -- Operators, the monitor and outboxctl read this view. The function outbox_read_status computes its rows.
 --
+-- Under CDC, an undelivered event is either still in the slot, or waits in a table:
+-- - A fallback row waits in the outbox table, for example because no slot was working when the event was written.
+-- - A parked event could not be published, and waits in the table outbox_held until it is retried or discarded.
+-- - A held event waits in outbox_held, either behind a parked event or for its topic to become available.
+-- - A spilled event waits in outbox_held, because "outboxctl spill" has moved it there from the slot.
+--
+-- These columns need an explanation:
+--
 -- - relay is the kind of relay that has registered in outbox_registry. It is "unknown" until a relay has registered, and
 --   "switching" once both a CDC relay and a polling relay have registered.
 -- - slot_name and publication_name are the names in outbox_registry. If the outbox has several shards, each shard's slot
 --   and publication have that name plus a suffix for the shard. The column slots lists the full names of the slots.
 -- - max_event_age is an upper bound on the age of the undelivered events. The paragraph after this list explains how it is
 --   computed under CDC.
--- - relay_delay is computed like max_event_age, but ignores fallback rows and parked events. Spilled events still count. So
---   do held events, which wait behind a parked event or for their topic to become available.
+-- - relay_delay is computed like max_event_age, but ignores fallback rows and parked events. It includes spilled and held
+--   events.
 -- - heartbeat_age shows whether the CDC relays still write heartbeats. The view takes the newest heartbeat of each shard,
 --   and reports the age of the oldest of these.
 -- - possible_gap is the latest reason why events may have been lost. If the start of the affected period is known, the text
@@ -15153,9 +15372,9 @@ EXECUTE pg_catalog.replace($source$
 -- - quarantined_events counts how often an event was quarantined. An event that the relay sends to the quarantine topic
 --   twice is counted twice.
 -- - unfinished_check is the code of a problem that has been neither found nor ruled out yet, or NULL. The only such code is
---   rows_missed, which stands for RETAINED rows that the relay never read from the slot. The search for those rows cannot
---   finish at once if the outbox has too many unpublished rows. The CDC connector then continues the search, and examines
---   another 1,000 rows with each heartbeat.
+--   rows_missed, which stands for unpublished rows that the slot may never have seen, for example because they are older
+--   than the slot. The search for those rows cannot finish at once if the outbox has too many unpublished rows. The CDC
+--   connector then continues the search, and examines another 1,000 rows with each heartbeat.
 --
 -- Under CDC, the view cannot see the events that wait in the WAL, so it estimates their age from heartbeats. A slot
 -- delivers in commit order. Once it has delivered a heartbeat, every event that is still in the slot was committed after
