@@ -47,9 +47,7 @@ final class JavaReader {
               .setLanguageLevel(ParserConfiguration.LanguageLevel.BLEEDING_EDGE)
               .setAttributeComments(false));
 
-  /**
-   * Adds the methods of a file to {@code program}. Returns false if the file cannot be parsed.
-   */
+  /** Adds the methods of a file to {@code program}. Returns false if the file cannot be parsed. */
   boolean read(String path, String text, Program program) {
     ParseResult<CompilationUnit> result = parser.parse(text);
     CompilationUnit unit =

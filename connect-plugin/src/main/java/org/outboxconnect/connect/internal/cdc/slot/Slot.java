@@ -25,9 +25,9 @@ import org.slf4j.LoggerFactory;
  * earlier state. The server then writes new events at LSNs that it has used before, so the offset
  * belongs to another WAL history. Resuming at the offset would skip those new events. Comparing the
  * LSN, the system identifier and the timeline does not reliably detect a restore, because a
- * restored database can have the same values for all three. This class therefore
- * <i>verifies</i> an offset by looking for the offset's transaction in the slot. It advances the
- * slot to the offset only if the slot contains that transaction.
+ * restored database can have the same values for all three. This class therefore <i>verifies</i> an
+ * offset by looking for the offset's transaction in the slot. It advances the slot to the offset
+ * only if the slot contains that transaction.
  */
 public final class Slot {
 

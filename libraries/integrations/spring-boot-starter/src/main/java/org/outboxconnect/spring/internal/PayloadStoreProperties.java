@@ -7,7 +7,8 @@ import org.springframework.util.unit.DataSize;
 /**
  * Limits for the application's {@code PayloadStore} bean.
  *
- * @param threshold Payloads above this size are stored and published by reference. So is a payload that is too large for the outbox, even if you set a higher threshold.
+ * @param threshold Payloads above this size are stored and published by reference. So is a payload
+ *     that is too large for the outbox, even if you set a higher threshold.
  * @param maxSize Largest payload that is stored or fetched. A larger one fails the publish, and is
  *     dead-lettered by listeners.
  */

@@ -54,9 +54,9 @@ public final class Engine implements AutoCloseable {
    * can be sent:
    *
    * <ul>
-   *   <li>An operator has made a published event unpublished again, so that it is sent once more. At
-   *       the same time, a delayed call of {@code hold} has marked that event as held, although it
-   *       no longer has to wait.
+   *   <li>An operator has made a published event unpublished again, so that it is sent once more.
+   *       At the same time, a delayed call of {@code hold} has marked that event as held, although
+   *       it no longer has to wait.
    *   <li>Someone has changed the database manually, so that reads treat an event as held.
    * </ul>
    */

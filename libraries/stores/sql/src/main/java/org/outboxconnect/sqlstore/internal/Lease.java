@@ -20,8 +20,8 @@ import org.outboxconnect.sql.internal.Table;
 /**
  * Manages a polling relay's <i>lease</i>, which is its expiring claim to some buckets. A bucket is
  * a group of aggregates whose events one relay sends. The lease belongs to one {@link SqlSession},
- * called the session below. It consists of the session's row in {@code
- * <outbox>_relay}, and the rows of {@code <outbox>_bucket} that name the session.
+ * called the session below. It consists of the session's row in {@code <outbox>_relay}, and the
+ * rows of {@code <outbox>_bucket} that name the session.
  *
  * <p>The session owns its buckets for as long as its row exists. Other relays delete the row once
  * it has expired by the database's clock, and only then take the buckets. A session whose row has

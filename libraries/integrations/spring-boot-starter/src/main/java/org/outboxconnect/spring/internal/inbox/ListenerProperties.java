@@ -38,7 +38,9 @@ import org.springframework.boot.convert.DurationUnit;
  * @param keyPolicy Whether later events of a key wait while an earlier one is a dead letter.
  * @param identifyBy What identifies a record. An IdFunction bean takes precedence.
  * @param createDeadLetterTopic Whether to create a missing dead-letter topic.
- * @param mirroredTopics For Idempotent listeners: maps the name of a mirrored topic to the name of the original topic, so that the records which they have already read there count as duplicates.
+ * @param mirroredTopics For Idempotent listeners: maps the name of a mirrored topic to the name of
+ *     the original topic, so that the records which they have already read there count as
+ *     duplicates.
  * @param pruning Pruning of the inbox table.
  */
 @ConfigurationProperties("outbox.listener")

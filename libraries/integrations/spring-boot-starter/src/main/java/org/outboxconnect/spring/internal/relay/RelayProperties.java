@@ -19,8 +19,10 @@ import org.springframework.core.env.Environment;
  * @param password The password for outbox.relay.url. The default is spring.datasource.password.
  * @param instanceName The name that outboxctl status shows. The default is the host name and
  *     process ID.
- * @param tenants Whether to run a relay for each tenant database of a routing DataSource, and to report any database that has events but no relay.
- * @param drainTimeout How long the relay keeps publishing waiting events when the application exits, if no other instance is running.
+ * @param tenants Whether to run a relay for each tenant database of a routing DataSource, and to
+ *     report any database that has events but no relay.
+ * @param drainTimeout How long the relay keeps publishing waiting events when the application
+ *     exits, if no other instance is running.
  * @param kafka Producer settings that only the relay has, as in
  *     outbox.relay.kafka.sasl.jaas.config.
  * @param properties Keys of the polling connector, as in outbox.relay.properties.park.policy=pass.
