@@ -9,8 +9,10 @@ import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.page.StatusPage;
@@ -28,6 +30,8 @@ final class Router implements HttpHandler {
   private static final String HEAD = "HEAD";
   private static final Set<String> METHODS = Set.of("GET", HEAD);
   private static final String GZIP = "gzip";
+  private static final Pattern REFUSED_GZIP =
+      Pattern.compile("(?i)gzip\\s*+;\\s*+q=0(\\.0*+)?\\s*+(,|$)");
   private static final int NO_BODY = -1;
   private static final int CHUNKED = 0;
   private static final int BUFFER_BYTES = 1 << 14;
@@ -106,8 +110,11 @@ final class Router implements HttpHandler {
     }
   }
 
+  /** Whether the request lists gzip as an encoding, and does not refuse it with the weight 0. */
   private static boolean acceptsGzip(Headers headers) {
     String accepted = headers.getFirst("Accept-Encoding");
-    return accepted != null && accepted.contains(GZIP) && !accepted.contains(GZIP + ";q=0");
+    return accepted != null
+        && accepted.toLowerCase(Locale.ROOT).contains(GZIP)
+        && !REFUSED_GZIP.matcher(accepted).find();
   }
 }

@@ -97,6 +97,26 @@ class MonitorServerTest {
         .contains("outbox_monitor_up");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "gzip;q=0.8, identity;q=0.5 | true",
+        "br, GZIP ; Q=0.001         | true",
+        "br;q=0, x-gzip             | true",
+        "gzip; q=0                  | false",
+        "br, gzip;q=0.000, deflate  | false",
+        "GZIP;Q=0                   | false",
+        "identity                   | false"
+      })
+  void should_compress_only_if_gzip_has_a_weight_above_zero(String accepted, boolean isCompressed)
+      throws Exception {
+    HttpResponse<String> response = send(request("/metrics").header("Accept-Encoding", accepted));
+
+    assertThat(response.headers().firstValue("Content-Encoding").isPresent())
+        .isEqualTo(isCompressed);
+  }
+
   @Test
   void should_serve_json_that_can_be_read() throws Exception {
     assertThat(new ObjectMapper().readTree(send(request("/api/v1/slots")).body()).at("/slots"))
