@@ -101,11 +101,9 @@ final class Checksums {
     Short known = numbers.get(names);
     if (known != null) {
       return known;
-    } else if (nameCharacters > MAX_NAME_CHARACTERS) {
-      // The stored header names have exceeded their size limit, so store no further shape, and do
-      // not compare this row's headers. The limit normally also keeps the number of shapes within
-      // the range of a short. Most shapes contain at least the name eventType, which has 9
-      // characters, so the limit is exceeded after at most 22,223 such shapes.
+    } else if (nameCharacters > MAX_NAME_CHARACTERS || shapes.size() > Short.MAX_VALUE) {
+      // Store no further shape, and do not compare this row's headers. Either the stored names have
+      // exceeded their size limit, or the next shape's number would not fit in a short.
       uncompared++;
       return UNCOMPARED;
     }
