@@ -635,8 +635,8 @@ COMMENT ON COLUMN outbox_held.change IS
 --   in outbox_held. The current connector is the one that wrote the latest heartbeat.
 -- - last_place is the last sequence number that was assigned for outbox_held.place. session_place is the value that
 --   last_place had when the current session began.
--- - operator_changes is incremented when an operator retries, corrects or discards events. The relay then reads its held
---   events again.
+-- - operator_changes is incremented when an operator retries or discards events, or corrects them with
+--   outbox_correct_pending. The relay then reads its held events again.
 CREATE TABLE outbox_held_slots (
   slot_name text PRIMARY KEY,
   relay_session uuid NOT NULL,
@@ -8741,8 +8741,9 @@ COMMENT ON FUNCTION outbox_cdc_held_begin(text, uuid) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Reports whether an operator has retried, corrected or discarded a held event of the slot since the CDC relay last called
--- this function. A held event is one that the relay cannot send yet, and has stored in outbox_held.
+-- Reports whether an operator has acted on a held event of the slot since the CDC relay last called this function. A held
+-- event is one that the relay cannot send yet, and has stored in outbox_held. The actions that count are a retry, a
+-- discard, and a correction with outbox_correct_pending.
 --
 -- Each such action of an operator increments the counter outbox_held_slots.operator_changes, and "known" is the value that
 -- the relay saw last. If the counter still has that value, the function returns no row.
@@ -15349,7 +15350,8 @@ EXECUTE pg_catalog.replace($source$
 -- Shows the state of each registered outbox: its relay, how late its events are, and any problem that needs an operator.
 -- Operators, the monitor and outboxctl read this view. The function outbox_read_status computes its rows.
 --
--- Under CDC, an undelivered event is either still in the slot, or waits in a table:
+-- Under CDC, an undelivered event is normally still in the slot, or waits in a table in one of the four ways below. The
+-- columns rows_missed and possible_gap report the events that the slot has missed or may have lost.
 -- - A fallback row waits in the outbox table, for example because no slot was working when the event was written.
 -- - A parked event could not be published, and waits in the table outbox_held until it is retried or discarded.
 -- - A held event waits in outbox_held, either behind a parked event or for its topic to become available.

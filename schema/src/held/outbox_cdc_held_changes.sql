@@ -1,5 +1,6 @@
--- Reports whether an operator has retried, corrected or discarded a held event of the slot since the CDC relay last called
--- this function. A held event is one that the relay cannot send yet, and has stored in outbox_held.
+-- Reports whether an operator has acted on a held event of the slot since the CDC relay last called this function. A held
+-- event is one that the relay cannot send yet, and has stored in outbox_held. The actions that count are a retry, a
+-- discard, and a correction with outbox_correct_pending.
 --
 -- Each such action of an operator increments the counter outbox_held_slots.operator_changes, and "known" is the value that
 -- the relay saw last. If the counter still has that value, the function returns no row.

@@ -98,8 +98,8 @@ COMMENT ON COLUMN outbox_held.change IS
 --   in outbox_held. The current connector is the one that wrote the latest heartbeat.
 -- - last_place is the last sequence number that was assigned for outbox_held.place. session_place is the value that
 --   last_place had when the current session began.
--- - operator_changes is incremented when an operator retries, corrects or discards events. The relay then reads its held
---   events again.
+-- - operator_changes is incremented when an operator retries or discards events, or corrects them with
+--   outbox_correct_pending. The relay then reads its held events again.
 CREATE TABLE outbox_held_slots (
   slot_name text PRIMARY KEY,
   relay_session uuid NOT NULL,

@@ -1,7 +1,8 @@
 -- Shows the state of each registered outbox: its relay, how late its events are, and any problem that needs an operator.
 -- Operators, the monitor and outboxctl read this view. The function outbox_read_status computes its rows.
 --
--- Under CDC, an undelivered event is either still in the slot, or waits in a table:
+-- Under CDC, an undelivered event is normally still in the slot, or waits in a table in one of the four ways below. The
+-- columns rows_missed and possible_gap report the events that the slot has missed or may have lost.
 -- - A fallback row waits in the outbox table, for example because no slot was working when the event was written.
 -- - A parked event could not be published, and waits in the table outbox_held until it is retried or discarded.
 -- - A held event waits in outbox_held, either behind a parked event or for its topic to become available.

@@ -17,10 +17,14 @@ import org.outboxconnect.postgresql.internal.replication.Standbys;
 
 /**
  * Protects the events of one stalled slot from being lost, for the command {@code outboxctl spill}.
- * Normally, this class moves the events into a table, so that the slot can release their WAL. If it
- * cannot move them, it falls back on <i>safety copies</i>. A safety copy is a duplicate of an
- * event, stored in a table while the event itself stays in the slot. The event is restored from its
- * copy if the slot is lost.
+ * Normally, this class moves the events into a table, so that the slot can release their WAL.
+ *
+ * <p>There are two exceptions, which both use <i>safety copies</i>. A safety copy is a duplicate of
+ * an event, stored in a table while the event itself stays in the slot. The event is restored from
+ * its copy if the slot is lost. If a standby is down, this class stores copies of the slot's events
+ * instead of moving them. If the slot is too close to its limit for the events to be moved, this
+ * class only makes writers store copies of new events. The events that remain in the slot can then
+ * still be lost.
  *
  * <p>The slot's <em>headroom</em> is the amount of WAL that may still be written before the slot
  * exceeds {@code max_slot_wal_keep_size}. Storing events uses up headroom, because it writes new
