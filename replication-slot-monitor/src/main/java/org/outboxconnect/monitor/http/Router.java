@@ -9,10 +9,10 @@ import java.io.OutputStream;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.page.StatusPage;
@@ -30,8 +30,8 @@ final class Router implements HttpHandler {
   private static final String HEAD = "HEAD";
   private static final Set<String> METHODS = Set.of("GET", HEAD);
   private static final String GZIP = "gzip";
-  private static final Pattern REFUSED_GZIP =
-      Pattern.compile("(?i)gzip\\s*+;\\s*+q=0(\\.0*+)?\\s*+(,|$)");
+  private static final Pattern ACCEPTED_GZIP =
+      Pattern.compile("(?i)(x-)?gzip(\\s*+;\\s*+q=0*+\\.?+0*+[1-9][0-9.]*+)?");
   private static final int NO_BODY = -1;
   private static final int CHUNKED = 0;
   private static final int BUFFER_BYTES = 1 << 14;
@@ -112,9 +112,8 @@ final class Router implements HttpHandler {
 
   /** Whether the request lists gzip as an encoding, and does not refuse it with the weight 0. */
   private static boolean acceptsGzip(Headers headers) {
-    String accepted = headers.getFirst("Accept-Encoding");
-    return accepted != null
-        && accepted.toLowerCase(Locale.ROOT).contains(GZIP)
-        && !REFUSED_GZIP.matcher(accepted).find();
+    return headers.getOrDefault("Accept-Encoding", List.of()).stream()
+        .flatMap(line -> Stream.of(line.split(",")))
+        .anyMatch(encoding -> ACCEPTED_GZIP.matcher(encoding.strip()).matches());
   }
 }

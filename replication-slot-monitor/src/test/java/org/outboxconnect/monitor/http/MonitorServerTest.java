@@ -107,6 +107,8 @@ class MonitorServerTest {
         "gzip; q=0                  | false",
         "br, gzip;q=0.000, deflate  | false",
         "GZIP;Q=0                   | false",
+        "gzip;q=1.0, *;q=0          | true",
+        "pack200-gzip               | false",
         "identity                   | false"
       })
   void should_compress_only_if_gzip_has_a_weight_above_zero(String accepted, boolean isCompressed)
@@ -115,6 +117,14 @@ class MonitorServerTest {
 
     assertThat(response.headers().firstValue("Content-Encoding").isPresent())
         .isEqualTo(isCompressed);
+  }
+
+  @Test
+  void should_find_gzip_in_a_second_line_of_accept_encoding() throws Exception {
+    HttpResponse<String> response =
+        send(request("/metrics").header("Accept-Encoding", "br").header("Accept-Encoding", "gzip"));
+
+    assertThat(response.headers().firstValue("Content-Encoding")).contains("gzip");
   }
 
   @Test
