@@ -73,8 +73,9 @@ public final class AuditCommand extends Subcommand {
       order = 5,
       description =
           "How long to wait for the slot to confirm unmarked rows that are not in Kafka. After"
-              + " that, they count as in flight. Default: 30s.")
-  private String wait = "30s";
+              + " that, they count as in flight. It must exceed the worker's"
+              + " offset.flush.interval.ms. Default: 75s.")
+  private String wait = "75s";
 
   @Option(
       names = "--limit",

@@ -92,6 +92,7 @@ final class Checksums {
                 }
               });
     } catch (InvalidHeadersException | IllegalStateException unsendable) {
+      uncompared++;
       return new Rows.Content(payloadSum, 0, UNCOMPARED);
     }
     return new Rows.Content(payloadSum, (int) crc.getValue(), shapeOf(names));
@@ -135,8 +136,8 @@ final class Checksums {
   }
 
   /**
-   * Returns the number of rows whose headers were not compared because too many header names were
-   * already stored.
+   * Returns the number of rows whose headers were not compared, either because they are invalid or
+   * because too many header names were already stored.
    */
   long uncompared() {
     return uncompared;

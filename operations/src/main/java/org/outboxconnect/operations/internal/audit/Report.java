@@ -87,14 +87,24 @@ final class Report {
       output.warning("No rows match. TRANSIENT and WAL_MESSAGE events leave no row to audit.");
     } else if (uncompared > 0) {
       output.warning(
-          "The headers of %d rows were not compared: too many names.".formatted(uncompared));
+          ("The headers of %d rows were not compared, because they are invalid or have too many different names."
+                  + " [Hint: pass --connect if the connector excludes headers, or lower --rows-per-pass]")
+              .formatted(uncompared));
+    }
+    long inFlight = counts.getOrDefault(Kind.IN_FLIGHT, 0L);
+    if (inFlight > 0) {
+      output.warning(
+          ("%d events are not in Kafka and count as in flight, so the audit cannot tell whether they will arrive."
+                  + " [Hint: check the relay with outboxctl status, and repeat the audit with a longer --wait]")
+              .formatted(inFlight));
     }
     List<Total> totals = new ArrayList<>();
     counts.forEach((kind, events) -> totals.add(new Total(kind.toString(), events, kind.meaning)));
     output.table("totals", totals);
     output.table("events", examples);
     if (!hasFindings()) {
-      output.message("No findings.");
+      boolean isComplete = inFlight == 0 && uncompared == 0;
+      output.message(isComplete ? "No findings." : "No findings in what was checked.");
     }
   }
 }

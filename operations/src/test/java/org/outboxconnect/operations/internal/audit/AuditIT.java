@@ -141,6 +141,8 @@ class AuditIT {
 
     assertThat(totals(audit("--wait", "0s").exits(0)))
         .isEqualTo(Map.of("in_flight", 1, "parked", 1));
+    assertThat(shop.ctl().withoutConnect().run("audit", "--wait", "0s").exits(0).text())
+        .contains("a longer --wait", "No findings in what was checked");
 
     shop.run("SELECT pg_replication_slot_advance('outbox', pg_current_wal_flush_lsn())");
     shop.start(

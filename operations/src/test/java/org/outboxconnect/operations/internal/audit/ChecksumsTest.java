@@ -35,6 +35,14 @@ class ChecksumsTest {
     assertThat(checksums.uncompared()).isEqualTo(rows - changesFound);
   }
 
+  @Test
+  void should_count_a_row_whose_headers_are_invalid() {
+    Rows.Content content = checksums.ofRow(row("{}", "{\"eventType\": \"reserved\"}"), null);
+
+    assertThat(checksums.match(content, header("any", "value"))).isTrue();
+    assertThat(checksums.uncompared()).isOne();
+  }
+
   private static Headers header(String name, String value) {
     return new RecordHeaders().add(name, value.getBytes(UTF_8));
   }
@@ -45,6 +53,10 @@ class ChecksumsTest {
         """
         {"topic": "orders", "value": null, "timestamp": 1, "headers": [["%s", "YQ=="]]}"""
             .formatted(name);
+    return row(envelope, "{\"__connect.outbox.payload\": \"bytes\"}");
+  }
+
+  private static Row row(String payload, String headers) {
     byte[] no = {0};
     List<byte[]> fields =
         List.of(
@@ -54,8 +66,8 @@ class ChecksumsTest {
             "__topic.orders".getBytes(UTF_8),
             "o-42".getBytes(UTF_8),
             "OrderPlaced".getBytes(UTF_8),
-            envelope.getBytes(UTF_8),
-            "{\"__connect.outbox.payload\": \"bytes\"}".getBytes(UTF_8),
+            payload.getBytes(UTF_8),
+            headers.getBytes(UTF_8),
             no,
             no,
             no);
