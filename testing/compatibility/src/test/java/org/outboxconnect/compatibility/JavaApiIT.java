@@ -68,6 +68,7 @@ class JavaApiIT {
         "outbox-test",
         "outbox-s3-store",
         "outbox-rds-iam",
+        "outbox-diagnosis",
         "outbox-relay",
         "outbox-sql",
         "outbox-store-admin",

@@ -30,7 +30,9 @@ enum Release {
   /** Stores safety copies, and its offsets have the number of the last held event. */
   V0_6_0,
   /** Retries parked events automatically, and its restart requests carry their history. */
-  V0_7_0;
+  V0_7_0,
+  /** Adds the one-table setup. */
+  V0_8_0;
 
   static final Release LATEST = values()[values().length - 1];
 

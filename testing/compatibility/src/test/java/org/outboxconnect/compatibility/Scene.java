@@ -73,15 +73,15 @@ final class Scene {
     return Files.readString(RELEASE.path("schema/" + file));
   }
 
-  /** Creates the one-table setup, whose files are newer than 0.7.0, with a running connector. */
+  /** Creates the one-table setup, with a running connector. */
   void installOneTable() throws Exception {
     server.createDatabase(DATABASE);
     database = new Database(server.dataSource(DATABASE));
     run(
-        Files.readString(Current.path("schema/one-table/outbox.sql"))
+        Files.readString(RELEASE.path("schema/one-table/outbox.sql"))
             .replace("my_service", "CURRENT_USER"),
         "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
-    createConnector(Current.path("connector-configs/outbox-one-table.json"));
+    createConnector(RELEASE.path("connector-configs/outbox-one-table.json"));
     connectToSlot();
   }
 

@@ -16,11 +16,6 @@ final class Situations {
   private static final String DROP_SLOT = "SELECT pg_drop_replication_slot('outbox')";
   private static final String WRITE = "SELECT outbox_write('order', '1', 'Placed', '{}')";
 
-  /** What outboxctl 0.7.0 says about the one-table setup and its preset, which it does not know. */
-  private static final String[] NOT_INSTALLED = {
-    "status.error", "doctor.findings[not-installed]", "doctor.findings[tables-not-limited]"
-  };
-
   private Situations() {}
 
   static Stream<Situation> all() {
@@ -35,7 +30,7 @@ final class Situations {
                 "metric outbox_alert_deliveries_total{webhook=\"chat\"}",
                 "metric outbox_alert_delivery_failures_total{webhook=\"chat\"}"),
         sqlite("healthy"),
-        oneTable("healthy").noLonger(NOT_INSTALLED).noLonger("status.exit=1", "doctor.exit=1"));
+        oneTable("healthy"));
   }
 
   private static List<Situation> events() {
@@ -100,15 +95,11 @@ final class Situations {
         oneTable("slot inactive")
             .after(Scene::disconnectFromSlot)
             .withThresholds("inactive-warning: 1s")
-            .is(FindingKind.NO_CONSUMER, "no connector is reading the slot")
-            .noLonger(NOT_INSTALLED),
+            .is(FindingKind.NO_CONSUMER, "no connector is reading the slot"),
         oneTable("slot missing")
             .after(Scene::disconnectFromSlot)
             .after(DROP_SLOT)
             .is(FindingKind.SLOT_MISSING, "slot does not exist")
-            .newToMonitor()
-            .noLonger(NOT_INSTALLED)
-            .noLonger("check=OK")
             .showing("check=CRITICAL"));
   }
 
@@ -118,8 +109,6 @@ final class Situations {
             .after(scene -> scene.set("synchronous_standby_names", "replica"))
             .is(FindingKind.STANDBY_BLOCKS_COMMITS, "synchronous_standby_names")
             .withoutRule("The monitor's rules find standby-blocks-commits")
-            .newToMonitor()
-            .noLonger("check=OK")
             .showing("status.exit=1", "doctor.exit=0", "check=CRITICAL"),
         cdc("standby that holds the slot back")
             .after("SELECT pg_create_physical_replication_slot('replica', true)")
@@ -144,8 +133,6 @@ final class Situations {
             .after(scene -> scene.connect.setStates("UNASSIGNED", "UNASSIGNED"))
             .after(Scene::disconnectFromSlot)
             .is(FindingKind.CONNECTOR_STOPPED, "is UNASSIGNED")
-            .newToMonitor()
-            .noLonger("check=OK")
             .showing("check=WARNING"),
         cdc("task failed")
             .after(scene -> scene.connect.setStates("RUNNING", "FAILED"))
@@ -167,8 +154,6 @@ final class Situations {
         sqlite("idle, and the relay ended ten minutes ago")
             .after("UPDATE outbox_relay SET expires_at = (unixepoch() - 600) * 1000000")
             .is(FindingKind.NO_RELAY, "(?i)no relay is polling")
-            .newToMonitor()
-            .noLonger("check=OK", "monitor.servers[].look.outboxes[outbox].severity=ok")
             .showing("status.exit=1", "check=WARNING"),
         sqlite("publish error ten seconds ago")
             .after(

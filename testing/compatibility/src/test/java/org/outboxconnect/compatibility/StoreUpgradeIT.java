@@ -77,7 +77,7 @@ class StoreUpgradeIT {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"V0_4_0", "V0_5_0", "V0_6_0", "V0_7_0"})
+  @EnumSource(names = {"V0_4_0", "V0_5_0", "V0_6_0", "V0_7_0", "V0_8_0"})
   void should_take_over_from_an_embedded_relay_on_postgresql(Release release) throws Exception {
     Store released = RELEASED.get(release);
     try (Topics topics = new Topics(Servers.kafka())) {
