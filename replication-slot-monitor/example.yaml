@@ -93,5 +93,5 @@ webhooks:
     format: slack
     min-severity: warning
     repeat-interval: 4h
-    # Use always if something scrapes /metrics without the Prometheus rules.
-    headroom-alerts: auto
+    # Use never if the Prometheus rules already send these alerts to the same people.
+    headroom-alerts: always

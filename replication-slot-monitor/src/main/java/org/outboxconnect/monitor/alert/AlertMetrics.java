@@ -26,7 +26,7 @@ final class AlertMetrics {
           .labelNames(LABEL)
           .build();
 
-  void register(PrometheusRegistry registry, List<Webhook> webhooks, Runnable onScrape) {
+  void register(PrometheusRegistry registry, List<Webhook> webhooks) {
     registry.register(deliveries);
     registry.register(failures);
     registry.register(
@@ -35,10 +35,8 @@ final class AlertMetrics {
             .help("Alerts that were sent to the webhook and are not resolved.")
             .labelNames(LABEL)
             .callback(
-                callback -> {
-                  onScrape.run();
-                  webhooks.forEach(webhook -> callback.call(webhook.firing(), webhook.name()));
-                })
+                callback ->
+                    webhooks.forEach(webhook -> callback.call(webhook.firing(), webhook.name())))
             .build());
   }
 }

@@ -60,9 +60,4 @@ final class AlertTracker {
   int firing() {
     return (int) alerts.values().stream().filter(Alert::isFiring).count();
   }
-
-  boolean isFiring(Finding finding) {
-    Alert alert = alerts.get(AlertKey.of(finding));
-    return alert != null && alert.isFiring();
-  }
 }

@@ -3,7 +3,6 @@ package org.outboxconnect.monitor.alert;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.net.URI;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -24,23 +23,11 @@ public final class Alerts implements AutoCloseable {
 
   private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(5));
 
-  /**
-   * The maximum age of the last scrape at which the monitor still assumes that Prometheus is
-   * scraping its metrics. The duration is longer than the usual scrape intervals.
-   *
-   * <p>The assumption matters for the {@link HeadroomAlerts}, which warn that a slot is running out
-   * of room for WAL. Prometheus can raise those alerts itself from the metrics. While Prometheus is
-   * scraping, the monitor therefore does not have to send them to a webhook.
-   */
-  private static final Duration RECENT_SCRAPE = Duration.ofMinutes(3);
-
   private final AlertMetrics metrics = new AlertMetrics();
   private final PollTracker tracker = new PollTracker();
   private final AlertLog log = new AlertLog();
   private final List<Webhook> webhooks;
   private final HeadroomAlerts headroom;
-  private final InstantSource clock;
-  private volatile Instant scrapedAt = Instant.MIN;
 
   /**
    * Creates an instance that uses the default thresholds for warning that a slot is running out of
@@ -71,7 +58,6 @@ public final class Alerts implements AutoCloseable {
       Backoff backoff,
       @Nullable URI monitor,
       Thresholds limits) {
-    this.clock = clock;
     this.headroom = new HeadroomAlerts(limits);
     this.webhooks =
         webhooks.stream()
@@ -84,7 +70,7 @@ public final class Alerts implements AutoCloseable {
    * once for each registry.
    */
   public void registerIn(PrometheusRegistry registry) {
-    metrics.register(registry, webhooks, () -> scrapedAt = clock.instant());
+    metrics.register(registry, webhooks);
   }
 
   /**
@@ -92,11 +78,10 @@ public final class Alerts implements AutoCloseable {
    * messages and queues them for the webhooks. It never waits for a webhook.
    */
   public synchronized void accept(MonitorStatus status) {
-    boolean isScraped = clock.instant().isBefore(scrapedAt.plus(RECENT_SCRAPE));
     for (PollResult poll : tracker.of(status)) {
       PollResult pollResult = headroom.addTo(poll, status.slots());
       log.see(pollResult);
-      webhooks.forEach(webhook -> webhook.see(pollResult, isScraped));
+      webhooks.forEach(webhook -> webhook.see(pollResult));
     }
   }
 

@@ -61,28 +61,13 @@ final class Webhook implements AutoCloseable {
 
   /**
    * Queues the alert messages that result from one poll of a database server. This method never
-   * waits for the network. {@code isScraped} is true if the monitor's metrics have been scraped
-   * recently.
+   * waits for the network.
    */
-  synchronized void see(PollResult pollResult, boolean isScraped) {
-    boolean startsHeadroomAlerts =
-        switch (config.headroomAlerts()) {
-          case AUTO -> !isScraped;
-          case ALWAYS -> true;
-          case NEVER -> false;
-        };
-    // A slot's headroom is the WAL that can still be written before the slot is invalidated or the
-    // disk is full. Leave out the findings about headroom if this webhook must not start such
-    // alerts, for example because Prometheus is scraping the metrics and raises the alerts itself.
-    // However, keep the finding of an alert that is already firing. Without its finding, that alert
-    // would be reported as resolved as soon as Prometheus starts to scrape.
+  synchronized void see(PollResult pollResult) {
+    boolean wantsHeadroom = config.headroomAlerts() != WebhookConfig.HeadroomMode.NEVER;
     List<Finding> findings =
         pollResult.findings().stream()
-            .filter(
-                each ->
-                    !each.kind().isAboutHeadroom()
-                        || startsHeadroomAlerts
-                        || tracker.isFiring(each))
+            .filter(each -> wantsHeadroom || !each.kind().isAboutHeadroom())
             .toList();
     tracker
         .see(new PollResult(pollResult.at(), pollResult.server(), pollResult.polled(), findings))

@@ -201,7 +201,7 @@ public final class ConfigLoader {
         section.value(
             "headroom-alerts",
             ValueSyntax.oneOf(List.of(WebhookConfig.HeadroomMode.values())),
-            "auto",
-            "Whether to send the three alerts about the headroom of a slot. `auto` leaves them to Prometheus while `/metrics` is being scraped."));
+            "always",
+            "Whether to send the three alerts about the headroom of a slot. Only `never` turns them off; `auto` is the same as `always`."));
   }
 }

@@ -26,21 +26,19 @@ public record WebhookConfig(
     Duration repeatInterval,
     HeadroomMode headroomAlerts) {
 
-  /** Creates a webhook with the default mode for headroom alerts. */
+  /** Creates a webhook that receives the headroom alerts. */
   public WebhookConfig(
       String name, Supplier<URI> url, Format format, Severity minimum, Duration repeatInterval) {
-    this(name, url, format, minimum, repeatInterval, HeadroomMode.AUTO);
+    this(name, url, format, minimum, repeatInterval, HeadroomMode.ALWAYS);
   }
 
   /**
-   * Decides when a webhook receives the headroom alerts. The Prometheus alerting rules raise the
+   * Decides whether a webhook receives the headroom alerts. The Prometheus alerting rules raise the
    * same alerts from the monitor's metrics.
    */
   public enum HeadroomMode {
     /**
-     * The monitor starts a headroom alert for this webhook only while nothing scrapes the monitor's
-     * metrics. If the metrics are scraped, Prometheus is assumed to raise the alert itself. An
-     * alert that is already firing continues when the scraping begins.
+     * The same as {@link #ALWAYS}. Configuration files that were copied from the example have it.
      */
     AUTO,
     ALWAYS,

@@ -41,8 +41,8 @@ class HeadroomAlertsTest {
       default -> slot.room(1, 1, Double.POSITIVE_INFINITY).roughly();
     }
     try (Receiver receiver = new Receiver();
-        Alerts alerts = alerts(receiver, HeadroomMode.AUTO)) {
-      poll(alerts, 40, false);
+        Alerts alerts = alerts(receiver, HeadroomMode.ALWAYS)) {
+      poll(alerts, 40);
       receiver.await(1);
 
       assertThat(receiver.bodies().get(0))
@@ -55,15 +55,15 @@ class HeadroomAlertsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"AUTO, true, slot_lost", "NEVER, false, slot_lost", "ALWAYS, true, slot_unreserved"})
-  void should_follow_the_setting_when_prometheus_may_alert_too(
-      HeadroomMode mode, boolean isScraped, String first) throws IOException {
+  @CsvSource({"ALWAYS, slot_unreserved", "AUTO, slot_unreserved", "NEVER, slot_lost"})
+  void should_send_the_alert_unless_it_is_turned_off(HeadroomMode mode, String first)
+      throws IOException {
     try (Receiver receiver = new Receiver();
         Alerts alerts = alerts(receiver, mode)) {
       slot.walStatus(WalStatus.UNRESERVED);
-      poll(alerts, 10, isScraped);
+      poll(alerts, 10);
       slot.lost("wal_removed");
-      poll(alerts, 1, isScraped);
+      poll(alerts, 1);
       receiver.await(1);
 
       assertThat(receiver.bodies().get(0)).contains("\"alert\":\"%s\"".formatted(first));
@@ -71,19 +71,17 @@ class HeadroomAlertsTest {
   }
 
   @Test
-  void should_alert_when_scrapes_stop_and_resolve_only_when_the_slot_recovers() throws IOException {
+  void should_resolve_the_alert_when_the_slot_recovers() throws IOException {
     try (Receiver receiver = new Receiver();
-        Alerts alerts = alerts(receiver, HeadroomMode.AUTO)) {
+        Alerts alerts = alerts(receiver, HeadroomMode.ALWAYS)) {
       slot.walStatus(WalStatus.UNRESERVED);
-      poll(alerts, 1, true);
-      poll(alerts, 9, false);
+      poll(alerts, 20);
       receiver.await(1);
-      poll(alerts, 10, true);
       slot.walStatus(WalStatus.RESERVED);
-      poll(alerts, 3, true);
+      poll(alerts, 3);
       receiver.await(2);
 
-      assertThat(receiver.bodies().get(0)).contains("firing", at(4));
+      assertThat(receiver.bodies().get(0)).contains("firing", at(1));
       assertThat(receiver.bodies().get(1)).contains("resolved", at(22));
     }
   }
@@ -102,11 +100,9 @@ class HeadroomAlertsTest {
     return alerts;
   }
 
-  private void poll(Alerts alerts, int minutes, boolean isScraped) {
+  private void poll(Alerts alerts, int minutes) {
     for (int minute = 0; minute < minutes; minute++) {
-      if (isScraped) {
-        registry.scrape();
-      }
+      registry.scrape();
       alerts.accept(status());
       now = now.plusSeconds(60);
     }
