@@ -15,6 +15,9 @@ import org.outboxconnect.storeadmin.Finding;
 /** The dialect of H2 version 2, in any compatibility mode. */
 record H2Dialect() implements SqlDialect {
 
+  /** The setting with which H2 confirms a commit before it has written the commit to its file. */
+  static final String WRITE_DELAY = "WRITE_DELAY";
+
   // sample: dialect
   @Override
   public boolean supports(DatabaseMetaData database) throws SQLException {
@@ -78,10 +81,10 @@ record H2Dialect() implements SqlDialect {
                 new Finding(
                     false,
                     "commits-not-durable",
-                    "WRITE_DELAY",
+                    WRITE_DELAY,
                     "WRITE_DELAY is " + row.getString(1),
                     "A crash of the process can undo commits whose events are published",
-                    "add ;WRITE_DELAY=0 to the JDBC URL"));
+                    "add ;WRITE_DELAY=0 to the JDBC URL with which an administrator opens the database"));
   }
 
   /**

@@ -322,7 +322,21 @@ public record Installation(Table table, boolean isInbox) {
    */
   public List<Finding> check(Sql sql) throws SQLException {
     List<String> tables = steps(sql).get(0).stream().map(each -> each.table().toString()).toList();
-    return sql.read(primary -> primary.dialect().check(primary.connection(), tables));
+    return sql.read(primary -> primary.dialect().check(primary.connection(), tables)).stream()
+        .map(finding -> isInbox ? finding : forRelay(finding))
+        .toList();
+  }
+
+  /**
+   * Turns H2's write delay into an error, which makes a relay refuse the outbox. A relay could
+   * otherwise publish an event whose commit a crash then undoes. A writer alone is safe, because
+   * the crash undoes an event together with its change.
+   */
+  private static Finding forRelay(Finding found) {
+    return found.subject().equals(H2Dialect.WRITE_DELAY)
+        ? new Finding(
+            true, found.rule(), found.subject(), found.problem(), found.impact(), found.fix())
+        : found;
   }
 
   /**

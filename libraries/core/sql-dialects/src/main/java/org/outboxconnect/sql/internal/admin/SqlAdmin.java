@@ -71,7 +71,11 @@ public record SqlAdmin(SqlDatabase database) implements StoreAdmin {
           }
           all.addAll(Installation.checkOtherTables(sql));
           all.forEach(
-              finding -> findings.putIfAbsent(finding.rule() + " " + finding.subject(), finding));
+              finding ->
+                  findings.merge(
+                      finding.rule() + " " + finding.subject(),
+                      finding,
+                      (first, later) -> later.isError() && !first.isError() ? later : first));
           return List.copyOf(findings.values());
         });
   }
