@@ -52,6 +52,7 @@ COPY --from=unpacked /http-ok /usr/local/bin/
 COPY --from=unpacked /connect-distributed.properties /tools/connector-configs/outbox-cdc.json /etc/outbox/
 # The worker does not start unless the folder of the config provider "dir" exists.
 RUN mkdir /etc/outbox/secrets
+ENV OUTBOX_KAFKA_REPLICAS=3
 # appuser of apache/kafka
 USER 1000:1000
 EXPOSE 8083

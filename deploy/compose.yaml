@@ -65,6 +65,7 @@ services:
     build: {<<: *build, target: connect}
     environment:
       OUTBOX_KAFKA_BOOTSTRAP: kafka:9092
+      OUTBOX_KAFKA_REPLICAS: "1"
       OUTBOX_DB_PASSWORD: &connector-password outbox_connector
     ports: ["127.0.0.1:8083:8083"]
     depends_on:

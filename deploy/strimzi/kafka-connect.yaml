@@ -23,9 +23,10 @@ spec:
   jvmOptions:
     -Xmx: 1g
   config:
-    config.storage.replication.factor: "-1"
-    offset.storage.replication.factor: "-1"
-    status.storage.replication.factor: "-1"
+    # With fewer than three brokers, use their number.
+    config.storage.replication.factor: "3"
+    offset.storage.replication.factor: "3"
+    status.storage.replication.factor: "3"
     key.converter: org.apache.kafka.connect.storage.StringConverter
     value.converter: org.apache.kafka.connect.storage.StringConverter
     plugin.discovery: service_load
