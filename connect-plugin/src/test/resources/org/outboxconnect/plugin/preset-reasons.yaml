@@ -54,11 +54,11 @@ cdc:
   transforms.outbox.table.field.event.key: The outbox column that becomes the record key. `EventRouter`'s default is a different name.
   transforms.outbox.route.by.field: The outbox column that selects the topic. `EventRouter`'s default is a different name.
   transforms.outbox.route.topic.replacement: One topic per aggregate type. This is not a config provider reference; those contain a colon.
-  topic.creation.default.replication.factor: Uses the broker's default.
+  topic.creation.default.replication.factor: Uses the broker's default, because a file cannot count the brokers. Kafka's own default is one replica, so set it to 3 if you have three brokers or more. `outboxctl install` does that for you, and `outboxctl doctor` fails on a topic with too few replicas.
   topic.creation.default.partitions: Choose this before the first event. Adding partitions later moves keys to other partitions, which breaks their order.
   topic.creation.groups: Gives the heartbeat topic its own settings.
   topic.creation.heartbeat.include: Matches the heartbeat topic for any `topic.prefix`.
-  topic.creation.heartbeat.replication.factor: Uses the broker's default.
+  topic.creation.heartbeat.replication.factor: Set it to the same value as the default group's.
   topic.creation.heartbeat.partitions: Heartbeats need only one partition.
   topic.creation.heartbeat.retention.ms: One day is enough for heartbeats.
 debezium:

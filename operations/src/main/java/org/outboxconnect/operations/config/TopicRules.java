@@ -44,7 +44,7 @@ final class TopicRules {
             "topic-with-one-replica",
             prefix + "replication.factor",
             "losing one disk loses events",
-            "set it to 3, or to -1 for the broker's default");
+            "set it to 3");
       }
       if (setup
           .number(prefix + "retention.ms")

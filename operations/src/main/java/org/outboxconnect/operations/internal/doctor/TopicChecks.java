@@ -22,6 +22,7 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
+import org.outboxconnect.relay.internal.kafka.Replicas;
 import org.outboxconnect.smt.OutboxGuard;
 
 /** Checks the settings of the event topics, and compares them with those of the relays. */
@@ -61,11 +62,13 @@ final class TopicChecks {
   private final Context context;
   private final Report report;
   private final Admin admin;
+  private final int minimumReplicas;
 
-  TopicChecks(Context context, Report report) {
+  TopicChecks(Context context, Report report) throws ExecutionException, InterruptedException {
     this.context = context;
     this.report = report;
     this.admin = context.kafka().admin();
+    this.minimumReplicas = Replicas.minimum(admin);
   }
 
   void run(List<Relay> relays, List<String> named) throws Exception {
@@ -94,6 +97,13 @@ final class TopicChecks {
       String heartbeats = relay.connector().model().heartbeatTopic();
       if (report.isProduction && existing.contains(heartbeats)) {
         describe(List.of(heartbeats)).forEach(this::checkAvailability);
+      } else if (existing.contains(heartbeats)) {
+        admin
+            .describeTopics(List.of(heartbeats))
+            .allTopicNames()
+            .get()
+            .values()
+            .forEach(this::checkReplicas);
       } else if (report.isProduction && relay.connector().model().readsSlot()) {
         missing(heartbeats, ProductionChecks.step(2));
       }
@@ -226,6 +236,7 @@ final class TopicChecks {
         if (!(e.getCause() instanceof TopicAuthorizationException)) {
           throw e;
         }
+        checkReplicas(Objects.requireNonNull(descriptions.get(name)));
         report.unchecked("Topic " + name, "grant the principal DescribeConfigs on it.");
       }
     }
@@ -287,8 +298,27 @@ final class TopicChecks {
     }
   }
 
+  /** Reports a topic that has fewer replicas than we would create, and returns whether it has. */
+  private boolean checkReplicas(TopicDescription topic) {
+    int replicas =
+        topic.partitions().stream().mapToInt(each -> each.replicas().size()).min().orElse(0);
+    boolean hasTooFew = replicas < minimumReplicas;
+    if (hasTooFew) {
+      report.error(
+          "topic-replicas",
+          "topic " + topic.name(),
+          "Its replication factor is %d, although the cluster can hold %d replicas"
+              .formatted(replicas, minimumReplicas),
+          "The loss of a broker can lose events, or stop their delivery",
+          "give it %1$d replicas with kafka-reassign-partitions.sh. For later topics, set each topic.creation.*.replication.factor of the connector to %1$d"
+              .formatted(minimumReplicas));
+    }
+    return hasTooFew;
+  }
+
   private void checkAvailability(Topic topic) {
-    if (report.isProduction) {
+    boolean hasTooFew = checkReplicas(topic.description());
+    if (report.isProduction && !hasTooFew) {
       ProductionChecks.replicas(
               topic.description().partitions(),
               topic.number("min.insync.replicas"),

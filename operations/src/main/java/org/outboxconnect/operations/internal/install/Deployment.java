@@ -237,6 +237,7 @@ final class Deployment {
           "heartbeat.action.query",
           (key, query) ->
               query.replace(" outbox_beat", " " + Sql.identifier(schema) + ".outbox_beat"));
+      TopicReplicas.applyTo(config, context, options);
       connectors.add(wanted);
       plan.step(
           "Have the worker validate connector %s, and create it. It connects to %s:%s/%s as %s; --db-host and --db-port change the address"

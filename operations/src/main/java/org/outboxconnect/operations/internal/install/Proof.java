@@ -34,6 +34,7 @@ import org.outboxconnect.operations.internal.render.Rendered;
 import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Control;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
+import org.outboxconnect.relay.internal.kafka.Replicas;
 
 /**
  * Plans the last step of {@code outboxctl install}, which verifies that the relay works. The step
@@ -220,10 +221,8 @@ final class Proof {
       }
     }
     if (!admin.listTopics().names().get().contains(topic)) {
-      admin
-          .createTopics(List.of(new NewTopic(topic, Optional.of(1), Optional.empty())))
-          .all()
-          .get();
+      NewTopic wanted = new NewTopic(topic, Optional.of(1), Optional.empty());
+      admin.createTopics(List.of(Replicas.applyTo(admin, wanted))).all().get();
     }
     return true;
   }

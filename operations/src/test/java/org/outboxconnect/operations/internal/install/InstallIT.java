@@ -34,7 +34,9 @@ class InstallIT {
       UNION ALL SELECT rolname FROM pg_roles WHERE rolname = current_database() || '_connector'
       """;
   private static final String[] QUICK = {
-    "--set=heartbeat.interval.ms=300", "--set=status.update.interval.ms=300"
+    "--set=heartbeat.interval.ms=300",
+    "--set=status.update.interval.ms=300",
+    "--set=topic.creation.default.replication.factor=-1"
   };
 
   @RegisterExtension final Installation shop = new Installation();
@@ -312,8 +314,12 @@ class InstallIT {
 
     operator
         .paste(
-            "outboxctl install --outbox public.outbox --name %s --connect %s %s"
-                .formatted(shop.name(), Installation.connect().worker(0).restUrl(), operator.url()))
+            "outboxctl install --outbox public.outbox --name %s --connect %s %s --bootstrap-server %s"
+                .formatted(
+                    shop.name(),
+                    Installation.connect().worker(0).restUrl(),
+                    operator.url(),
+                    Installation.broker().bootstrapServers()))
         .exits(0);
 
     assertThat(shop.records(shop.topic(), 1)).hasSize(1);

@@ -227,8 +227,11 @@ class SharedServerIT {
     }
     Operator operator = new Operator(shop);
     String options =
-        "%s_copy --connect %s"
-            .formatted(operator.url(), Installation.connect().worker(0).restUrl());
+        "%s_copy --connect %s --bootstrap-server %s"
+            .formatted(
+                operator.url(),
+                Installation.connect().worker(0).restUrl(),
+                Installation.broker().bootstrapServers());
 
     Ctl.Result refusal = operator.paste("outboxctl recover " + options).exits(1);
     assertThat(operator.paste("outboxctl install " + options).exits(1).err())

@@ -204,7 +204,7 @@ class TokenLoginsIT {
     install(
         name,
         options
-            + " --name %s --connect %s"
+            + " --name %s --connect %s --set topic.creation.default.replication.factor=1"
                 .formatted(name, PIPELINE.stack().connect().worker(0).restUrl()));
     assertThat(PIPELINE.rest().config(name).toString())
         .contains(PLUGIN)

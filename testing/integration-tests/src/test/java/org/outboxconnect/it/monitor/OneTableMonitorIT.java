@@ -260,8 +260,11 @@ class OneTableMonitorIT {
     Tools.run(
         0,
         Tools.OUTBOXCTL,
-        "install --yes --shared-roles --db-user new_connector --schema outbox_connect --adopt public.outbox --adopt-arg slot_name=outbox --writer my_service --url %s --connect %s"
-            .formatted(url(postgres().user(), postgres().password()), worker()));
+        "install --yes --shared-roles --db-user new_connector --schema outbox_connect --adopt public.outbox --adopt-arg slot_name=outbox --writer my_service --url %s --connect %s --bootstrap-server %s"
+            .formatted(
+                url(postgres().user(), postgres().password()),
+                worker(),
+                stack().broker().bootstrapServers()));
     run("GRANT outbox_monitor TO watcher");
 
     for (MonitorProgram each : List.of(monitor, superusersMonitor)) {

@@ -77,7 +77,7 @@ public final class ConnectorRules {
                 .formatted(OneTableAdvice.PRESET)
             : outbox.home().isEmpty()
                 ? "Create the connector again (docs/guides/connectors.md)"
-                : "Create the connector again; it continues with the waiting events. Add the options that it had, such as --topic-pattern, --preset and --set: "
+                : "Create the connector again; it continues with the waiting events. Add --bootstrap-server and the options that it had, such as --topic-pattern, --preset and --set: "
                     + commands.install(outbox, name, worker),
         "If Strimzi or a pipeline deploys the connector, deploy it there instead");
   }

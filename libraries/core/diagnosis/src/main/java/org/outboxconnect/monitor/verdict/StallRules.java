@@ -136,7 +136,7 @@ final class StallRules {
         .findFirst()
         .map(
             outbox ->
-                ". If it was deleted, create it with the options that it had and the worker's URL: "
+                ". If it was deleted, create it with the options that it had, --bootstrap-server and the worker's URL: "
                     + now.commands().install(outbox, null, "URL"))
         .orElse("");
   }

@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
 public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(TopicAdmin.class);
-  private static final int TIMEOUT_MILLIS = 10_000;
+  static final int TIMEOUT_MILLIS = 10_000;
   private static final long LIST_AGE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Map<String, Object> settings;
@@ -219,9 +219,10 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
 
   private void create(NewTopic topic) throws ExecutionException, InterruptedException {
     try {
+      NewTopic replicated = Replicas.applyTo(admin(), topic);
       await(
           admin()
-              .createTopics(Set.of(topic), new CreateTopicsOptions().timeoutMs(TIMEOUT_MILLIS))
+              .createTopics(Set.of(replicated), new CreateTopicsOptions().timeoutMs(TIMEOUT_MILLIS))
               .all());
       LOG.info("Created topic [{}]", topic.name());
     } catch (ExecutionException e) {

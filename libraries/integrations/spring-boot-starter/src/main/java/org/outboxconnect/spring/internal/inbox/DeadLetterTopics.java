@@ -13,6 +13,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.TopicExistsException;
+import org.outboxconnect.relay.internal.kafka.Replicas;
 
 /** Creates missing dead-letter topics. */
 final class DeadLetterTopics {
@@ -54,7 +55,7 @@ final class DeadLetterTopics {
         NewTopic wanted =
             new NewTopic(topic, Optional.of(1), Optional.empty())
                 .configs(Map.of("retention.ms", "-1"));
-        admin.createTopics(List.of(wanted)).all().get();
+        admin.createTopics(List.of(Replicas.applyTo(admin, wanted))).all().get();
       }
     } catch (ExecutionException e) {
       if (e.getCause() instanceof RetriableException) {
