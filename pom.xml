@@ -839,6 +839,7 @@
             <forkedProcessExitTimeoutInSeconds>300</forkedProcessExitTimeoutInSeconds>
             <systemPropertyVariables>
               <outbox.stack.fsync>${test.fsync}</outbox.stack.fsync>
+              <outbox.stack.sharedRoles>true</outbox.stack.sharedRoles>
               <outbox.test.oldVersions>${test.oldVersions}</outbox.test.oldVersions>
               <outbox.root>${outbox.root}</outbox.root>
               <outbox.build>${outbox.build}</outbox.build>

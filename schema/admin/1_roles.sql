@@ -17,8 +17,12 @@
 --                       outbox_discard. They run with its privileges, so it may delete rows and set published_at,
 --                       but it reads no payloads, headers or aggregates
 --
--- Roles belong to the whole server, so all installations share these. With setting outbox.role_suffix = 'shop', a
--- new installation gets its own: outbox_owner_shop, outbox_writer_shop and so on. Later runs find the suffix.
+-- Roles belong to the whole server, so a new installation gets its own, which are named after its database:
+-- outbox_owner_shop, outbox_writer_shop and so on. If no other installation uses the roles without a suffix, their
+-- members can use this one too. The members of outbox_monitor always can. An existing installation keeps its roles.
+--
+-- Two settings change that for a new installation. With outbox.role_suffix = 'orders', it gets only the roles with that
+-- suffix. With outbox.shared_roles = on, it gets the roles without a suffix, which then reach every such installation.
 --
 -- It also repairs an installation whose objects have different owners, as after this script of an earlier release.
 --
@@ -37,7 +41,11 @@ DECLARE
     HAVING pg_catalog.bool_and(schemaname = 'outbox_connect')), 'outbox');
   outbox CONSTANT regclass := pg_catalog.to_regclass(setting);
   wanted_suffix CONSTANT text := '_' || nullif(pg_catalog.current_setting('outbox.role_suffix', true), '');
+  shares_roles CONSTANT boolean := coalesce(nullif(pg_catalog.current_setting('outbox.shared_roles', true), ''), 'off');
+  purposes CONSTANT text[] := '{owner, writer, inserter, relay, poller, monitor, housekeeper}';
   suffix text;
+  suffix_stem text;
+  taken_roles name[];
   owner regrole;
   new_roles text[];
   is_registered boolean;
@@ -128,9 +136,42 @@ BEGIN
       MESSAGE = format('Cannot use outbox.role_suffix %L for %s. Nothing was changed.', substr(wanted_suffix, 2), outbox),
       HINT = 'Use up to 44 of the characters a-z, 0-9 and _. An installation that has roles keeps them, so omit the setting there.';
   END IF;
-  suffix := CASE WHEN is_registered THEN suffix ELSE coalesce(wanted_suffix, '') END;
-  new_roles := ARRAY(
-    SELECT 'outbox_' || purpose || suffix FROM unnest('{owner, writer, inserter, relay, poller, monitor, housekeeper}'::text[]) AS purpose);
+  IF is_registered IS NOT TRUE THEN
+    -- The table's write functions name the schema of its installation.
+    home := coalesce((
+      SELECT min(candidate.oid) FROM pg_namespace AS candidate, pg_proc
+      WHERE pronamespace = outbox_schema AND proowner = former_owner
+        AND proname::text IN (outbox_name || '_write', outbox_name || '_append', outbox_name || '_emit')
+        AND strpos(prosrc, format('coalesce(given.id, %I.outbox_uuidv7()', nspname)) > 0), outbox_schema);
+    -- The installation can have roles although the table does not belong to them. For example, a dump that was
+    -- restored without its owners still has its grants.
+    suffix := coalesce(wanted_suffix, (
+      SELECT parts[1] FROM pg_class, LATERAL (SELECT relowner UNION ALL SELECT grantee FROM aclexplode(relacl)) AS holder (role),
+        regexp_match(pg_get_userbyid(role), '^outbox_(?:owner|housekeeper)(|_[a-z0-9_]+)$') AS parts
+      WHERE relnamespace = home AND relname = 'outbox_marks' AND to_regrole('outbox_relay' || parts[1]) IS NOT NULL
+      ORDER BY role <> relowner LIMIT 1), CASE WHEN shares_roles THEN '' END);
+  END IF;
+
+  -- Names the roles of a new installation, by the same rules as outboxctl install.
+  IF suffix IS NULL THEN
+    -- A role is taken if it has objects or privileges in any database, or if this session could not grant it.
+    taken_roles := ARRAY(
+      SELECT rolname FROM pg_roles
+      WHERE starts_with(rolname, 'outbox_') AND (
+        rolcanlogin
+        OR oid IN (SELECT refobjid FROM pg_shdepend WHERE refclassid = 'pg_authid'::regclass AND classid <> 'pg_auth_members'::regclass)
+        OR current_setting('server_version_num')::integer >= 160000 AND NOT pg_has_role(oid, 'MEMBER WITH ADMIN OPTION')
+        OR rolname ~ '^outbox_(owner|writer|inserter|relay|poller|housekeeper)$'
+           AND oid IN (SELECT member FROM pg_auth_members WHERE starts_with(pg_get_userbyid(roleid), rolname || '_'))));
+    SELECT '_' || left(regexp_replace(
+      lower(concat_ws('_', current_database(), nullif(nullif(nspname, 'public'), 'outbox_connect')) COLLATE "C"), '[^a-z0-9]+', '_', 'g'), 36)
+    INTO STRICT suffix_stem FROM pg_namespace WHERE oid = home;
+    SELECT candidate INTO STRICT suffix
+    FROM generate_series(1, cardinality(taken_roles) + 1) AS number, concat_ws('_', suffix_stem, nullif(number, 1)) AS candidate
+    WHERE NOT EXISTS (SELECT FROM unnest(purposes) AS purpose WHERE 'outbox_' || purpose || candidate = ANY (taken_roles))
+    ORDER BY number LIMIT 1;
+  END IF;
+  new_roles := ARRAY(SELECT 'outbox_' || purpose || suffix FROM unnest(purposes) AS purpose);
 
   -- Of outbox_create_polling. Another table may have such a name, too, but not these columns.
   SELECT oid::regclass INTO parked FROM pg_class
@@ -163,6 +204,32 @@ BEGIN
       END;
     END IF;
   END LOOP;
+
+  -- Lets the members of the roles without a suffix use a new installation, unless those roles serve another one.
+  IF suffix_stem IS NOT NULL THEN
+    IF NOT EXISTS (SELECT FROM unnest(purposes) AS purpose WHERE 'outbox_' || purpose = ANY (taken_roles)) THEN
+      BEGIN
+        FOREACH name IN ARRAY array_remove(purposes, 'monitor') LOOP
+          IF to_regrole('outbox_' || name) IS NULL THEN
+            EXECUTE format('CREATE ROLE outbox_%s NOLOGIN', name);
+          END IF;
+          EXECUTE format('GRANT outbox_%1$s%2$s TO outbox_%1$s', name, suffix);
+        END LOOP;
+      EXCEPTION WHEN duplicate_object OR unique_violation THEN
+        PERFORM FROM pg_auth_members LIMIT 1; -- a simultaneous installation was first, and keeps them
+      END;
+    END IF;
+    IF to_regrole('outbox_monitor') IS NULL THEN
+      BEGIN
+        CREATE ROLE outbox_monitor NOLOGIN;
+      EXCEPTION WHEN duplicate_object OR unique_violation THEN
+        PERFORM FROM pg_auth_members LIMIT 1;
+      END;
+    END IF;
+    EXECUTE format('GRANT outbox_monitor%s TO outbox_monitor', suffix);
+    RAISE NOTICE 'The installation in schema % gets the roles %.', home, array_to_string(new_roles, ', ')
+      USING HINT = 'Grant these names. A role without the suffix can belong to another outbox on this server.';
+  END IF;
 
   owner := new_roles[1]::regrole;
   was_shared := former_owner <> owner AND former_owner::text = 'outbox_owner';

@@ -20,7 +20,7 @@ public record UserDatabase(PostgresServer server, String name) {
 
   /** A version that the machine's pg_dump can read, and whose dumps restore unchanged. */
   public static PostgresServer startServer(WorkFolder folder) {
-    return PostgresServer.builder().major(15).start(folder);
+    return PostgresServer.builder().major(15).setting("outbox.shared_roles", "off").start(folder);
   }
 
   /** The role has the database's name. */

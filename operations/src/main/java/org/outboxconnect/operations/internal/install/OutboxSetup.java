@@ -93,7 +93,8 @@ final class OutboxSetup {
             : sharesRoles ? Roles.SHARED : Roles.unused(database, migrations.schema());
     List<String> statements = new ArrayList<>();
     statements.add(
-        "SET outbox.role_suffix = '%s';".formatted(roles.suffix().replaceFirst("_", "")));
+        "SET outbox.role_suffix = '%s'; SET outbox.shared_roles = %s;"
+            .formatted(roles.suffix().replaceFirst("_", ""), roles.equals(Roles.SHARED)));
     tables.forEach(table -> statements.addAll(Sql.files(table, ROLES)));
     if (existing.isEmpty() && !sharesRoles) {
       // The installation gets new roles with a suffix, such as outbox_writer_shop. The server-wide

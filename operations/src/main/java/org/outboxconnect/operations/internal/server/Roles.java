@@ -23,10 +23,7 @@ import org.outboxconnect.operations.internal.cli.CommandException;
  */
 public record Roles(String suffix) {
 
-  /**
-   * The shared roles, which have no suffix. The SQL files in {@code schema/admin} use these roles
-   * by default.
-   */
+  /** The shared roles, which have no suffix. */
   public static final Roles SHARED = new Roles("");
 
   private static final List<String> PURPOSES =
@@ -100,7 +97,9 @@ public record Roles(String suffix) {
   /**
    * Chooses the roles for a new installation. Their suffix is based on the database's name. It also
    * includes the schema's name, unless the schema is {@code public} or {@code outbox_connect}. If
-   * roles with that suffix are already in use, a number is appended to the suffix.
+   * roles with that suffix are already in use, a number is appended to the suffix. The script
+   * {@code admin/1_roles.sql} follows the same rules, here and for the aliases, when it runs
+   * without outboxctl.
    */
   public static Roles unused(PostgresDatabase database, String schema) throws SQLException {
     String base =

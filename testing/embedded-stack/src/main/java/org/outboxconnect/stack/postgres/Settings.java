@@ -26,6 +26,11 @@ final class Settings {
       // Such a server runs short tests, and would analyze the catalogs of each of their databases.
       settings.put("autovacuum_naptime", "1d");
     }
+    if (Boolean.getBoolean("outbox.stack.sharedRoles")) {
+      // Makes admin/1_roles.sql give every database the roles without a suffix. Tests create a
+      // database each, and name those roles in their SQL.
+      settings.put("outbox.shared_roles", "on");
+    }
     settings.put("full_page_writes", "on");
     settings.put("synchronous_commit", "on");
     settings.put("wal_level", "logical");

@@ -48,6 +48,7 @@ abstract class PageReader implements AutoCloseable {
   }
 
   private void provideDatabase() throws IOException, SQLException {
+    stack.postgres().set("outbox.shared_roles", "off"); // the default, which other tests change
     try (Connection connection = stack.postgres().connect();
         Statement statement = connection.createStatement()) {
       statement.execute("CREATE ROLE admin SUPERUSER LOGIN PASSWORD 'secret'");
