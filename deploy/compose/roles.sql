@@ -11,8 +11,7 @@ CREATE ROLE monitor LOGIN PASSWORD 'monitor' IN ROLE pg_monitor, outbox_monitor;
 CREATE ROLE orders LOGIN PASSWORD 'orders' IN ROLE outbox_housekeeper;
 CREATE SCHEMA AUTHORIZATION orders;
 
--- "outboxctl install" uses the first schema of its search path, and the service adds its inbox there.
--- With --schema instead, a volume that already has an outbox in public would get a second one.
+-- "outboxctl install" puts the outbox into this schema, and the service adds its inbox there.
 CREATE SCHEMA outbox_connect;
 GRANT USAGE, CREATE ON SCHEMA outbox_connect TO orders;
 ALTER ROLE postgres SET search_path = outbox_connect, public;

@@ -7,7 +7,7 @@ from django.core import mail
 from django.db import connections, transaction
 from django.db.models.signals import pre_migrate
 
-SCHEMA = "outbox_connect"  # the one that you gave outboxctl install --schema
+SCHEMA = "outbox_connect"  # the one that outboxctl install has printed
 
 
 def install_outbox_for_tests(using, **kwargs):

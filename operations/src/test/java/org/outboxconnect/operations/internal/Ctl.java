@@ -24,11 +24,12 @@ import org.outboxconnect.operations.internal.cli.Terminal;
  *
  * @param variables evaluated when a command runs, so that a server whose address is replaced before
  *     then never starts
+ * @param storesPassword whether install gets --store-password, unless it names a password's source
  */
-public record Ctl(Map<String, Supplier<String>> variables, String input) {
+public record Ctl(Map<String, Supplier<String>> variables, String input, boolean storesPassword) {
 
   /** Knows no server, and has no input. */
-  public static final Ctl PLAIN = new Ctl(Map.of("HOME", () -> "/nonexistent"), "");
+  public static final Ctl PLAIN = new Ctl(Map.of("HOME", () -> "/nonexistent"), "", false);
 
   public record Result(int code, String out, String err) {
 
@@ -57,7 +58,7 @@ public record Ctl(Map<String, Supplier<String>> variables, String input) {
   Ctl with(String variable, Supplier<String> value) {
     Map<String, Supplier<String>> changed = new HashMap<>(variables);
     changed.put(variable, value);
-    return new Ctl(changed, input);
+    return new Ctl(changed, input, storesPassword);
   }
 
   public Ctl withoutConnect() {
@@ -69,7 +70,21 @@ public record Ctl(Map<String, Supplier<String>> variables, String input) {
   }
 
   public Ctl answering(String line) {
-    return new Ctl(variables, line + "\n");
+    return new Ctl(variables, line + "\n", storesPassword);
+  }
+
+  public Ctl storingPassword(boolean stores) {
+    return new Ctl(variables, input, stores);
+  }
+
+  private List<String> complete(String... arguments) {
+    List<String> all = new ArrayList<>(List.of(arguments));
+    if (storesPassword
+        && all.indexOf("install") == 0
+        && all.stream().noneMatch(each -> each.contains("password"))) {
+      all.add(1, "--store-password");
+    }
+    return all;
   }
 
   public Map<String, String> environment() {
@@ -90,7 +105,7 @@ public record Ctl(Map<String, Supplier<String>> variables, String input) {
             false,
             environment(),
             Clock.systemUTC());
-    int code = Outboxctl.run(terminal, arguments);
+    int code = Outboxctl.run(terminal, complete(arguments).toArray(String[]::new));
     return new Result(code, out.toString(), err.toString());
   }
 
@@ -100,7 +115,7 @@ public record Ctl(Map<String, Supplier<String>> variables, String input) {
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("-XX:TieredStopAtLevel=1", "-jar"));
     command.add(Installation.ROOT.resolve("operations/target/outboxctl.jar").toString());
-    command.addAll(List.of(arguments));
+    command.addAll(complete(arguments));
     ProcessBuilder process = new ProcessBuilder(command);
     process.environment().keySet().removeIf(name -> name.matches("PG.*|OUTBOXCTL_.*"));
     process.environment().putAll(environment());

@@ -27,6 +27,7 @@ import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
+import org.postgresql.ds.PGSimpleDataSource;
 
 /**
  * An empty database for one test, on servers that start on first use and that all tests of the JVM
@@ -151,8 +152,11 @@ public final class Installation implements AfterEachCallback {
     return connect().rest();
   }
 
+  /** Its sessions find an installation both in public and in the schema that install chooses. */
   public DataSource dataSource() {
-    return postgres().dataSource(name);
+    PGSimpleDataSource source = (PGSimpleDataSource) postgres().dataSource(name);
+    source.setCurrentSchema("public,outbox_connect");
+    return source;
   }
 
   public String url(String user, String password) {
@@ -160,9 +164,13 @@ public final class Installation implements AfterEachCallback {
         .formatted(user, password, postgres().host(), postgres().port(), name);
   }
 
-  /** Runs commands as superuser, with the addresses of all three servers. */
+  /**
+   * Runs commands as superuser, with the addresses of all three servers. A new connector stores its
+   * password.
+   */
   public Ctl ctl() {
     return Ctl.PLAIN
+        .storingPassword(true)
         .with("OUTBOXCTL_URL", url(postgres().user(), postgres().password()))
         .with("OUTBOXCTL_CONNECT", () -> connect().worker(0).restUrl())
         .with("OUTBOXCTL_BOOTSTRAP_SERVER", () -> broker().bootstrapServers());

@@ -18,7 +18,7 @@ class PostgresOutboxctlIT extends AnyStoreOutboxctlIT<JdbcStore> {
 
   @Override
   void install() throws SQLException {
-    run(0, "install --inbox --relay polling --shared-roles --yes");
+    run(0, "install --inbox --relay polling --schema public --shared-roles --yes");
     store.run("SELECT outbox_allow_binary()");
     for (String role : List.of("housekeeper", "monitor")) {
       store.run(

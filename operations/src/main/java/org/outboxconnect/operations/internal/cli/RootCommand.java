@@ -29,7 +29,8 @@ public abstract class RootCommand {
       paramLabel = "NAME",
       scope = ScopeType.INHERIT,
       order = 101,
-      description = "The schema of the outbox or inbox functions. Default: where they are found.")
+      description =
+          "The schema of the outbox or inbox functions. Default: where they are found, and outbox_connect for a new installation.")
   @Nullable String schema;
 
   @Option(

@@ -102,7 +102,7 @@ final class Backups {
   void planInbox(Migrations inbox, Collection<String> consumers, Collection<String> services) {
     if (inbox.installed() == 0) {
       boolean isOnlyConsumer = services.contains(owner) && Set.of(owner).containsAll(consumers);
-      plan(inbox, isOnlyConsumer, OwnersGrant.grantInbox());
+      plan(inbox, isOnlyConsumer, OwnersGrant.grantInbox(inbox.schema()));
     }
   }
 

@@ -179,10 +179,13 @@ final class Deployment {
   /**
    * Plans the login role with which the connectors connect to the database. If a connector is
    * created for an additional shard, it uses the same login role as the existing connectors.
+   *
+   * @param storesPassword whether the user allows a new connector to contain the password itself
    */
-  void planLogin(Login login) throws SQLException {
+  void planLogin(Login login, boolean storesPassword) throws SQLException {
     changes.putAll(options.databaseSettings());
     if (existing.isEmpty() || (createsConnector() && readers.confirmed().isEmpty())) {
+      requirePasswordSource(options, storesPassword);
       defaults.putAll(login.plan(null, all));
       return;
     }
@@ -216,6 +219,21 @@ final class Deployment {
         .forEach(setting -> defaults.put(setting.getKey(), setting.getValue()));
     defaults.put("database.user", user);
     defaults.put(PASSWORD, password);
+  }
+
+  /**
+   * Refuses unless the options say where a new connector gets its password. The command does not
+   * choose a reference itself, because Connect does not report a worker's config providers.
+   */
+  static void requirePasswordSource(ConnectorOptions options, boolean storesPassword) {
+    if (!storesPassword
+        && !options.databaseSettings().containsKey(PASSWORD)
+        && !options.needsNoPassword()) {
+      throw CommandException.usage(
+          "The new connector needs a reference to its database password, because Connect's REST API shows a password in the configuration to everyone who can reach it",
+          "give the workers a config provider and the password, as in docs/guides/security.md#secrets, put the same password into %s, and add a reference such as --db-password-ref '%s'; to store the password itself, add --store-password"
+              .formatted(Login.VARIABLE, Presets.of(Relay.CDC, List.of()).get(PASSWORD)));
+    }
   }
 
   private void requireConfirmed(Connector connector) {

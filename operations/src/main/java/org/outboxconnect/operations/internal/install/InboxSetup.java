@@ -37,13 +37,9 @@ final class InboxSetup {
   List<String> consumers = new ArrayList<>();
 
   @Nullable Migrations find(Context context, @Nullable Migrations outbox) throws SQLException {
-    boolean wanted =
-        isRequested
-            || !consumers.isEmpty()
-            || outbox == null
-            || Migrations.homes(context.database(), SchemaScripts.INBOX).contains(outbox.schema());
-    if (!wanted) {
-      return null;
+    if (outbox != null && !isRequested && consumers.isEmpty()) {
+      Migrations beside = Migrations.in(context.database(), SchemaScripts.INBOX, outbox.schema());
+      return beside.installed() > 0 ? beside : null;
     }
     Optional<String> besideOutbox = besideOutbox(context, outbox);
     return besideOutbox.isPresent()

@@ -41,13 +41,21 @@ import picocli.CommandLine.Option;
     description = {
       "Install or upgrade an outbox and its relay, or an inbox.",
       "On PostgreSQL it applies the migrations and creates the roles, the publication and the slot. With --connect it also creates the connector and waits for a test event. It needs a superuser, or a role with CREATEROLE and, for CDC, REPLICATION.",
-      "The connector gets the address of --url, and a login role whose password is generated or read from OUTBOX_DB_PASSWORD. Without --db-password-ref, its configuration contains that password. Run it again with either to change the password. An existing connector changes only by --set, --explicit-topics and the --db options, and moves from Debezium's own class to OutboxCdcSource with OutboxConverter."
+      "A new installation goes into the schema outbox_connect, and an existing one stays where it is. If the database has several, name yours with --schema.",
+      "The connector gets the address of --url, and a login role whose password is read from OUTBOX_DB_PASSWORD. A new connector needs --db-password-ref, which says where the workers find that password, or else --store-password. Run it again with OUTBOX_DB_PASSWORD or --db-password-ref to change the password. An existing connector changes only by --set, --explicit-topics and the --db options, and moves from Debezium's own class to OutboxCdcSource with OutboxConverter."
     })
 public final class InstallCommand extends Subcommand {
 
   @Mixin private ConnectorOptions options = new ConnectorOptions();
   @Mixin private Adoption adoption = new Adoption();
   @Mixin private ChangeOptions change = new ChangeOptions();
+
+  @Option(
+      names = "--store-password",
+      order = 14,
+      description =
+          "Put the password itself into a new connector's configuration, where anyone who can read Connect's REST API or config topic sees it. Without OUTBOX_DB_PASSWORD, a password is generated.")
+  private boolean storesPassword;
 
   @Option(
       names = "--writer",
@@ -131,9 +139,6 @@ public final class InstallCommand extends Subcommand {
     if (outbox != null && outbox.hasStatus() && !correctRegistry(context, outbox, path)) {
       return ExitCode.OK;
     }
-    if (outbox != null) {
-      warnOfOtherInstallations(plan, outbox);
-    }
     Migrations inboxes = inbox.find(context, outbox);
     Backups backups = new Backups(plan);
     if (inboxes != null) {
@@ -152,21 +157,13 @@ public final class InstallCommand extends Subcommand {
     if (setup != null && !isComplete) {
       throw setup.refusal(applied);
     }
-    return applied && setup != null ? report(context, setup.target) : ExitCode.OK;
-  }
-
-  /**
-   * Tells the user which installation was chosen, if the database has several. The command warns
-   * instead of failing, because a script that runs {@code install} must keep working after another
-   * service has installed its own outbox in the same database.
-   */
-  private static void warnOfOtherInstallations(Plan plan, Migrations chosen) throws SQLException {
-    List<String> homes = Migrations.homes(plan.context().database(), SchemaScripts.OUTBOX);
-    if (plan.context().schema().isEmpty() && homes.size() > 1) {
-      plan.warn(
-          "The database has outboxes in the schemas %s, and this command works on the one in %s. [Hint: for another service's outbox, add --schema]"
-              .formatted(homes, chosen.schema()));
+    if (applied && setup != null) {
+      report(context, setup.target);
     }
+    if (applied) {
+      NamesToUse.print(context, setup, inboxes);
+    }
+    return ExitCode.OK;
   }
 
   /**
@@ -205,9 +202,13 @@ public final class InstallCommand extends Subcommand {
           plan.useSchema(migrations.schema());
           Registration.planRestore(plan);
         }
-        case DETACH ->
-            Registration.planDetach(
-                plan, OutboxChoice.selected(plan, migrations, options), options);
+        case DETACH -> {
+          Registration.planDetach(plan, OutboxChoice.selected(plan, migrations, options), options);
+          if (!plan.isEmpty() && context.hasConnect() && !printSql) {
+            // The copy gets a new connector, so refuse now instead of after this correction.
+            Deployment.requirePasswordSource(options, storesPassword);
+          }
+        }
       }
       if (!plan.isEmpty() && (printSql || !change.apply(plan))) {
         context
@@ -239,6 +240,11 @@ public final class InstallCommand extends Subcommand {
         .getOrDefault("database.dbname", database.url().database())
         .equals(database.url().database())) {
       throw CommandException.usage("--db-name differs from the database of --url", "omit it");
+    } else if (storesPassword
+        && options.databaseSettings().containsKey(ConnectorOptions.PASSWORD)) {
+      throw CommandException.usage(
+          "--store-password contradicts --db-password-ref and --set database.password",
+          "omit one of them");
     } else if (database.url().database().getBytes(UTF_8).length > 63) {
       throw CommandException.usage(
           "The database name of --url is too long", "use the 63 bytes that PostgreSQL has kept");
@@ -313,7 +319,7 @@ public final class InstallCommand extends Subcommand {
     boolean hasLogin = target.current().hadSlot() || Readers.hasPoller(context.database());
     Login login = new Login(plan, options, target.relay(), roles, !printSql);
     if (deployment != null) {
-      deployment.planLogin(login);
+      deployment.planLogin(login, storesPassword);
     } else if (!(hasLogin || login.exists())
         || options.databaseSettings().containsKey("database.user")) {
       login.plan(null, null);
@@ -456,7 +462,7 @@ public final class InstallCommand extends Subcommand {
     return options.render(target.relay(), options.name(target.relay()), target.planned(), defaults);
   }
 
-  private static ExitCode report(Context context, Target target) throws SQLException {
+  private static void report(Context context, Target target) throws SQLException {
     String table = target.planned().table();
     OutboxProblem problem = target.planned().problem(context.database());
     context.output().field("outbox", table);
@@ -466,6 +472,5 @@ public final class InstallCommand extends Subcommand {
       throw CommandException.refused(problem.text(), problem.remedy());
     }
     context.output().message("Outbox %s is installed.".formatted(table));
-    return ExitCode.OK;
   }
 }

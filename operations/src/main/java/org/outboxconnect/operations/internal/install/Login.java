@@ -183,10 +183,6 @@ final class Login {
               .formatted(role));
     }
     planPrivileges(exists);
-    if (connectors != null && password != null && !isReference) {
-      plan.warn(
-          "The connector's configuration will contain its password, which anyone who can read Connect's REST API or config topic can see. If the workers have a config provider, use --db-password-ref instead.");
-    }
     return Map.of(
         "database.user", role, ConnectorOptions.PASSWORD, requireNonNullElse(password, ""));
   }

@@ -38,13 +38,6 @@ record Migrations(SchemaScripts part, String schema, int installed) {
 
   private static final String SEPARATE_SCHEMA = Installations.OWN_SCHEMA;
 
-  /**
-   * The number of tables that each outbox has for itself: the outbox table and the table of its
-   * parked events. {@code SchemaPart}, which counts the other objects of an installation, does not
-   * include them.
-   */
-  private static final int TABLES_OF_AN_OUTBOX = 2;
-
   private static final int REGISTRY_VERSION = 5;
   private static final int LAST_TO_BLOCK_WRITERS = 11;
   private static final String RECORD_GAP =
@@ -81,18 +74,32 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   static Migrations find(Context context, SchemaScripts part) throws SQLException {
     PostgresDatabase database = context.database();
     String schema = context.schema().isPresent() ? context.schema().get() : choose(database, part);
+    return in(database, part, schema);
+  }
+
+  /** Returns the state of the migrations in a schema, which need not exist. */
+  static Migrations in(PostgresDatabase database, SchemaScripts part, String schema)
+      throws SQLException {
     int version = SchemaMigrator.versions(database.connection(), part).getOrDefault(schema, 0);
     return new Migrations(part, schema, version);
   }
 
   /**
-   * Chooses the schema when {@code --schema} is not given. An existing installation is chosen only
-   * if it is on the search path or in our own schema, {@code outbox_connect}. An installation in
-   * any other schema may belong to another service.
+   * Chooses the schema when {@code --schema} is not given. A new installation goes into our own
+   * schema, {@code outbox_connect}, because the default privileges of an application's schema would
+   * let other roles write and read events.
+   *
+   * <p>An existing installation is chosen only if it is the database's only one, and is on the
+   * search path or in our own schema. Any other may belong to another service.
    */
   private static String choose(PostgresDatabase database, SchemaScripts part) throws SQLException {
     List<String> homes = homes(database, part);
-    List<String> path = searchPath(database);
+    if (homes.size() > 1) {
+      throw CommandException.usage(
+          "The database has an %s in each of the schemas %s, and nothing shows which one is yours. Nothing was changed"
+              .formatted(name(part), homes),
+          "name your service's schema with --schema");
+    }
     Optional<String> home = usualHome(database, part);
     if (home.isEmpty() && !homes.isEmpty()) {
       throw CommandException.usage(
@@ -100,25 +107,18 @@ record Migrations(SchemaScripts part, String schema, int installed) {
               .formatted(name(part), homes),
           "name that schema, or one for a new installation, with --schema");
     }
-    // Install into our own schema, outbox_connect, if the application already uses the name of our
-    // main table ("outbox" or "inbox") or of our view outbox_status. Applications often have an
-    // enum type named outbox_status.
-    boolean taken =
-        database.holds("SELECT to_regclass(?) IS NOT NULL", name(part))
-            || (part == SchemaScripts.OUTBOX
-                && database.holds("SELECT to_regtype('outbox_status') IS NOT NULL")
-                && !database.hasOur("outbox_status"));
-    return home.orElse(taken || path.isEmpty() ? SEPARATE_SCHEMA : path.get(0));
+    return home.orElse(SEPARATE_SCHEMA);
   }
 
   /**
-   * Returns the schema of the installation that commands find without {@code --schema}. It looks in
-   * the search path first, and then in our own schema.
+   * Returns the schema of the database's only installation, if it is on the search path or is our
+   * own schema.
    */
   static Optional<String> usualHome(PostgresDatabase database, SchemaScripts part)
       throws SQLException {
+    List<String> homes = homes(database, part);
     return Stream.concat(searchPath(database).stream(), Stream.of(SEPARATE_SCHEMA))
-        .filter(homes(database, part)::contains)
+        .filter(schema -> homes.equals(List.of(schema)))
         .findFirst();
   }
 
@@ -212,7 +212,7 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     warnOfSeized(plan, namesakes);
     warnOfOverloads(plan, namesakes);
     if (installed == 0) {
-      describePlace(plan);
+      warnOfSecondInstallation(plan);
     }
     WidePublications.warning(database.connection(), SchemaPart.of(part), schema, installed)
         .ifPresent(plan.context().output()::warning);
@@ -233,15 +233,11 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   }
 
   /**
-   * Tells the user where a new installation goes. If the database already has an installation, this
-   * method warns that a second one will be created. Otherwise, the installation may be going into
-   * the user's schema only because {@code --schema} was not given. The plan then gets a note that
-   * says how many objects the installation adds to that schema.
-   *
-   * <p>The warning about a second installation is printed directly instead of being added to the
-   * plan, because {@code --print-sql} does not show the plan's warnings.
+   * Warns if {@code --schema} creates a second installation in the database. The warning is printed
+   * directly instead of being added to the plan, because {@code --print-sql} does not show the
+   * plan's warnings.
    */
-  private void describePlace(Plan plan) throws SQLException {
+  private void warnOfSecondInstallation(Plan plan) throws SQLException {
     List<String> others = homes(plan.context().database(), part);
     if (!others.isEmpty()) {
       plan.context()
@@ -255,17 +251,6 @@ record Migrations(SchemaScripts part, String schema, int installed) {
                       part == SchemaScripts.INBOX
                           ? "A consumer that moves to the new one applies its events again."
                           : "Each needs its own relay, and there is no order between their events."));
-    } else if (plan.context().schema().isEmpty() && !schema.equals(SEPARATE_SCHEMA)) {
-      SchemaPart objects = SchemaPart.of(part);
-      plan.note(
-          "The %s puts %d tables and %d routines%s into schema %s, where your migration tools, code generators and test clean-ups see them. To keep them apart, add --schema %s."
-              .formatted(
-                  name(),
-                  objects.count("table") + (part == SchemaScripts.OUTBOX ? TABLES_OF_AN_OUTBOX : 0),
-                  objects.count("function", "procedure"),
-                  part == SchemaScripts.OUTBOX ? ", as well as its write functions," : "",
-                  schema,
-                  SEPARATE_SCHEMA));
     }
   }
 

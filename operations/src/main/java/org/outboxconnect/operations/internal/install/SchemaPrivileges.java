@@ -29,8 +29,19 @@ record SchemaPrivileges(PostgresDatabase database, String schema) {
       FROM pg_namespace, concat(?::text) AS privilege WHERE nspname = ?
       """;
 
-  /** Checks that the administrator can create the tables of a first installation. */
+  /** Checks that the administrator can create the schema and tables of a first installation. */
   void requireCreate() throws SQLException {
+    String missingGrant =
+        database.text(
+            "SELECT format('GRANT CREATE ON DATABASE %I TO %I', current_database(), current_user) WHERE NOT has_database_privilege(current_database(), 'CREATE') AND NOT EXISTS (SELECT FROM pg_namespace WHERE nspname = ?)",
+            schema);
+    if (missingGrant != null) {
+      throw CommandException.refused(
+          "Role [%s] may not create schema %s. Nothing was changed"
+              .formatted(database.url().user(), schema),
+          "have the database's owner run `%s`, or name an existing schema with --schema"
+              .formatted(missingGrant));
+    }
     if (database.holds(
         "SELECT NOT (has_schema_privilege(oid, 'CREATE') AND has_schema_privilege(oid, 'USAGE')) FROM pg_namespace WHERE nspname = ?",
         schema)) {

@@ -58,7 +58,7 @@ public final class OwnersGrant {
       "EXECUTE format('REVOKE SELECT ON %s FROM %s', object.name, reader);";
 
   private static final String INBOX_TABLES =
-      "SELECT relation::oid FROM inbox_installed_objects() WHERE kind = 'table'";
+      "SELECT relation::oid FROM %s.inbox_installed_objects() WHERE kind = 'table'";
 
   private static final String OUTBOX_TABLES =
       "SELECT relation::oid FROM outbox_installed_objects() WHERE kind = 'table' UNION SELECT outbox_table FROM outbox_registry UNION SELECT outbox_parked_table(outbox_table) FROM outbox_registry";
@@ -84,11 +84,11 @@ public final class OwnersGrant {
   }
 
   /**
-   * Returns the SQL that lets the database's owner read the inbox on the search path. This grant
-   * exposes no payloads, because the inbox does not store any.
+   * Returns the SQL that lets the database's owner read the inbox in a schema. This grant exposes
+   * no payloads, because the inbox does not store any.
    */
-  public static String grantInbox() {
-    return FOR_EACH_RELATION.formatted(INBOX_TABLES, GRANT);
+  public static String grantInbox(String schema) {
+    return FOR_EACH_RELATION.formatted(INBOX_TABLES.formatted(Sql.identifier(schema)), GRANT);
   }
 
   /** Returns the SQL that undoes {@link #grantOutbox}. */

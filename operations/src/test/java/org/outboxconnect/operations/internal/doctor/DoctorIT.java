@@ -270,7 +270,9 @@ class DoctorIT {
   }
 
   private void install(String option) {
-    shop.ctl().run("install", "--yes", "--inbox", "--name", shop.name(), option).exits(0);
+    shop.ctl()
+        .run("install", "--yes", "--schema=public", "--inbox", "--name", shop.name(), option)
+        .exits(0);
   }
 
   private NewTopic topic(String type, int partitions, Map<String, String> settings) {

@@ -141,7 +141,9 @@ class BackupsIT {
 
     shop.run(
         "GRANT %s TO %s"
-            .formatted(shop.texts("SELECT outbox_role('writer')").get(0), login("billing")));
+            .formatted(
+                shop.texts("SELECT outbox_connect.outbox_role('writer')").get(0),
+                login("billing")));
 
     assertThat(shop.ctl().run("doctor").exits(1).out()).contains("no longer its only writer");
     install("");
@@ -173,7 +175,7 @@ class BackupsIT {
   @Test
   void should_let_the_owner_dump_again_after_its_schema_was_reset() throws Exception {
     install("--relay polling --writer " + shop.name());
-    shop.run("DROP SCHEMA public CASCADE", "CREATE SCHEMA public AUTHORIZATION " + shop.name());
+    shop.run("DROP SCHEMA outbox_connect CASCADE");
 
     install("--relay polling");
 

@@ -107,25 +107,9 @@ class GuestIT {
   }
 
   @Test
-  void should_count_what_goes_into_public_and_warn_of_a_second_installation() throws Exception {
-    String plan = install("--relay polling").out();
+  void should_warn_of_a_second_installation() throws Exception {
+    install("--relay polling --schema public");
 
-    String ours = "WHERE %snamespace = 'public'::regnamespace AND ";
-    assertThat(plan)
-        .contains(
-            "%s tables and %s routines"
-                .formatted(
-                    shop.texts(
-                            "SELECT count(*) FROM pg_class "
-                                + ours.formatted("rel")
-                                + "relkind = 'r'")
-                        .get(0),
-                    shop.texts(
-                            "SELECT count(*) FROM pg_proc "
-                                + ours.formatted("pro")
-                                + "prosrc !~ '(?n)^-- Made by outbox_create'")
-                        .get(0)),
-            "--schema outbox_connect");
     assertThat(
             shop.ctl()
                 .run("install", "--dry-run", "--relay=polling", "--schema=outbox_connect")

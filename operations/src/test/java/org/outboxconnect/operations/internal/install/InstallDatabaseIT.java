@@ -257,7 +257,7 @@ class InstallDatabaseIT {
         "ALTER TABLE third OWNER TO creator",
         write);
     assertThat(shop.ctl().withoutConnect().run("recover", "--yes").exits(1).err())
-        .contains("install --outbox public.third --relay cdc");
+        .contains("install --schema outbox_connect --outbox public.third --relay cdc");
 
     try (Connection open = shop.dataSource().getConnection();
         Statement statement = open.createStatement()) {
@@ -274,7 +274,7 @@ class InstallDatabaseIT {
     assertThat(shop.texts("SELECT pubname FROM pg_publication_tables WHERE tablename = 'third'"))
         .containsExactly("outbox");
     shop.run(
-        "SELECT outbox_create('public', 'outbox', 'other', 'other'), outbox_set_relay('cdc')",
+        "SELECT outbox_create('outbox_connect', 'outbox', 'other', 'other'), outbox_set_relay('cdc')",
         "CREATE PUBLICATION other FOR TABLE outbox, third");
     assertThat(shop.ctl().withoutConnect().run("doctor").out())
         .contains("ALTER PUBLICATION \"other\" DROP TABLE public.third");
@@ -367,7 +367,7 @@ class InstallDatabaseIT {
       statement.execute("ALTER ROLE admin REPLICATION");
       ctl.run("install", "--yes").exits(0);
       statement.execute(
-          "SET ROLE admin; SELECT outbox_notify(true), outbox_create_partitioned('public', 'daily'); RESET ROLE");
+          "SET ROLE admin; SELECT outbox_connect.outbox_notify(true), outbox_connect.outbox_create_partitioned('public', 'daily'); RESET ROLE");
       assertThat(ctl.run("install", "--yes", "--outbox=second").exits(1).err())
           .contains("--slot outbox --publication outbox");
       ctl.run("install", "--yes", "--outbox=second", "--slot=outbox", "--publication=outbox")

@@ -48,9 +48,7 @@ class InstallIT {
         .doesNotContain("test event");
     assertThat(shop.texts(LEFTOVERS)).isEmpty();
 
-    Ctl.Result first =
-        install(shop.ctl().withoutKafka().with("OUTBOXCTL_SCHEMA", "outbox_connect"), QUICK)
-            .exits(0);
+    Ctl.Result first = install(shop.ctl().withoutKafka(), QUICK).exits(0);
     assertThat(shop.texts(LEFTOVERS)).doesNotContain("outbox", "outbox_write");
 
     JsonNode config = shop.rest().config(shop.name());
@@ -93,6 +91,29 @@ class InstallIT {
     assertThat(shop.texts(LEFTOVERS)).isEmpty();
     assertThat(shop.rest().get("/connectors")).isEmpty();
     assertThat(shop.ctl().run("uninstall").exits(0).out()).contains("Nothing to do");
+  }
+
+  @Test
+  @Tag("extended")
+  void should_keep_the_password_out_of_a_new_connector() throws Exception {
+    Ctl ctl = shop.ctl().storingPassword(false).with(Login.VARIABLE, Installation.PASSWORD);
+
+    Ctl.Result refusal = install(ctl, QUICK);
+
+    assertThat(shop.rest().get("/connectors?expand=info").findValuesAsText("database.password"))
+        .isEmpty();
+    assertThat(refusal.exits(2).err()).contains("--db-password-ref", "--store-password");
+    assertThat(shop.texts(LEFTOVERS)).isEmpty();
+
+    String reference = "${dir:%s:db-password}".formatted(Installation.connect().secretsFolder());
+    assertThat(install(ctl, "--db-password-ref=${file:/nonexistent:key}").exits(1).err())
+        .contains("config provider [file]");
+    assertThat(install(ctl, "--db-password-ref=" + reference, QUICK[0]).exits(0).out())
+        .contains("was delivered");
+    JsonNode config = shop.rest().config(shop.name());
+    assertThat(config.path("database.password").asText()).isEqualTo(reference);
+    install(ctl).exits(0);
+    assertThat(shop.rest().config(shop.name())).isEqualTo(config);
   }
 
   @Test
@@ -314,7 +335,7 @@ class InstallIT {
 
     operator
         .paste(
-            "outboxctl install --outbox public.outbox --name %s --connect %s %s --bootstrap-server %s"
+            "outboxctl install --outbox outbox_connect.outbox --store-password --name %s --connect %s %s --bootstrap-server %s"
                 .formatted(
                     shop.name(),
                     Installation.connect().worker(0).restUrl(),

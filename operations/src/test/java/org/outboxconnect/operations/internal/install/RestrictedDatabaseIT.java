@@ -105,8 +105,12 @@ class RestrictedDatabaseIT {
         .contains("BYPASSRLS")
         .doesNotContain("REPLICATION");
 
-    shop.run(command(shop.ctl().withoutKafka().run("doctor").text(), "ALTER TABLE public.outbox"));
-    shop.run(command(shop.ctl().withoutKafka().run("doctor").text(), "ALTER TABLE public.inbox"));
+    shop.run(
+        command(
+            shop.ctl().withoutKafka().run("doctor").text(), "ALTER TABLE outbox_connect.outbox"));
+    shop.run(
+        command(
+            shop.ctl().withoutKafka().run("doctor").text(), "ALTER TABLE outbox_connect.inbox"));
     assertThat(shop.texts("SELECT relname FROM pg_class WHERE relrowsecurity")).isEmpty();
     install(shop.ctl(), "").exits(0);
     write(1);
@@ -172,19 +176,9 @@ class RestrictedDatabaseIT {
   }
 
   @Test
-  void should_say_which_of_two_installations_it_changes() throws Exception {
-    Ctl ctl = shop.ctl().withoutConnect();
-    ctl.run("install", "--yes", "--relay=polling", "--schema=outbox_connect").exits(0);
-    ctl.run("install", "--yes", "--relay=polling", "--schema=billing").exits(0);
-
-    assertThat(ctl.run("install", "--yes").exits(0).text())
-        .contains("works on the one in outbox_connect", "add --schema");
-  }
-
-  @Test
   void should_repair_a_dropped_schema_without_connect_by_one_printed_command() throws Exception {
     Ctl ctl = shop.ctl().withoutConnect();
-    ctl.run("install", "--yes", "--shared-roles").exits(0);
+    ctl.run("install", "--yes", "--shared-roles", "--schema=public").exits(0);
     shop.run("DROP SCHEMA public CASCADE", "CREATE SCHEMA public");
     try (var connection = shop.dataSource().getConnection()) {
       SchemaScripts.OUTBOX.apply(connection); // one by one, as Flyway does
@@ -222,8 +216,8 @@ class RestrictedDatabaseIT {
   void should_upgrade_an_inbox_that_is_not_beside_the_outbox() throws Exception {
     Ctl ctl = shop.ctl().withoutConnect();
     shop.run("CREATE ROLE " + shop.name());
-    ctl.run("install", "--yes", "--inbox-only").exits(0);
-    ctl.run("install", "--yes", "--schema=outbox_connect").exits(0);
+    ctl.run("install", "--yes", "--inbox-only", "--schema=public").exits(0);
+    ctl.run("install", "--yes").exits(0);
 
     ctl.run("install", "--yes", "--consumer", shop.name()).exits(0);
 

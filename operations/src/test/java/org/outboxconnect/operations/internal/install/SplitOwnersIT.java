@@ -55,7 +55,7 @@ class SplitOwnersIT {
                   .formatted(server.user(), server.password(), server.host(), server.port()));
       sql.execute(
           "CREATE ROLE outbox_owner; CREATE ROLE outbox_writer; CREATE ROLE outbox_relay; CREATE SCHEMA other AUTHORIZATION outbox_owner");
-      ctl.run("install", "--yes").exits(0);
+      ctl.run("install", "--yes", "--schema=public").exits(0);
       sql.execute(SPLIT);
       sql.execute("CREATE TABLE outbox_entry ()"); // the user's, named like one of our functions
       assertThatThrownBy(() -> sql.execute(WRITE)).hasMessageContaining("permission denied");

@@ -26,7 +26,7 @@ class StandbyDumpIT {
     try (PostgresServer primary = UserDatabase.startServer(folder)) {
       primary.set("autovacuum", "off");
       UserDatabase shop = UserDatabase.create(primary, "shop").withOrders();
-      shop.ctl().run("install", "--yes", "--copy-after", "0s").exits(0);
+      shop.ctl().run("install", "--yes", "--schema=public", "--copy-after", "0s").exits(0);
       shop.run(
           "INSERT INTO orders (note) SELECT md5(n::text) FROM generate_series(1, 50000) AS n",
           "SELECT outbox_cdc_register('outbox', 'outbox', false)",

@@ -212,7 +212,7 @@ class StandbySlotsIT {
             .setting("wal_receiver_status_interval", "1s")
             .setting("wal_retrieve_retry_interval", "200ms")
             .start(folder);
-    ctl(primary).run("install", "--yes", "--relay=cdc").exits(0);
+    ctl(primary).run("install", "--yes", "--relay=cdc", "--schema=public").exits(0);
   }
 
   private void invalidatePhysicalSlot() throws SQLException {

@@ -57,7 +57,7 @@ class HarmlessSpillIT {
             .setting("checkpoint_timeout", "1h")
             .setting("max_wal_size", "4GB")
             .start(folder);
-    admin().run("install", "--yes", "--relay=cdc", "--shared-roles").exits(0);
+    admin().run("install", "--yes", "--relay=cdc", "--schema=public", "--shared-roles").exits(0);
     run(
         "CREATE TABLE ballast (filler text)",
         "CREATE ROLE spiller LOGIN REPLICATION PASSWORD 'spiller' IN ROLE outbox_relay, pg_signal_backend");

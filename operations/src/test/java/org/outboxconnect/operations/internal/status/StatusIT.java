@@ -110,7 +110,7 @@ class StatusIT {
     assertThat(other.run("status", "-o", "json").exits(1).json().get("outboxes"))
         .extracting(row -> row.get("outbox").asText() + row.get("connectors"))
         .containsExactly(
-            "public.outbox[]", "second.outbox[\"%sb (RUNNING)\"]".formatted(db.name()));
+            "outbox_connect.outbox[]", "second.outbox[\"%sb (RUNNING)\"]".formatted(db.name()));
     assertThat(db.ctl().run("status").out())
         .contains(db.name() + " (RUNNING)")
         .doesNotContain(db.name() + "b");

@@ -143,7 +143,7 @@ class OneTableIT {
   private static void moveToFullInstallation() throws Exception {
     var postgres = PIPELINE.stack().postgres();
     String arguments =
-        "install --yes --url postgres://%s:%s@%s:%d/%s --connect %s --bootstrap-server %s --schema outbox_connect --db-user %s --writer %s --copy-after 0s --adopt public.outbox --adopt-arg slot_name=outbox"
+        "install --yes --store-password --url postgres://%s:%s@%s:%d/%s --connect %s --bootstrap-server %s --db-user %s --writer %s --copy-after 0s --adopt public.outbox --adopt-arg slot_name=outbox"
             .formatted(
                 postgres.user(),
                 postgres.password(),

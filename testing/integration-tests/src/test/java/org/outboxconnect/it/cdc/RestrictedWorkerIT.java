@@ -118,7 +118,8 @@ class RestrictedWorkerIT {
     try (Connection connection = PIPELINE.stack().postgres().dataSource(database).getConnection();
         Statement statement = connection.createStatement()) {
       statement.execute(
-          "SELECT outbox_write('%s', 'a', 'Made', '\"%d x\"'::jsonb)".formatted(database, number));
+          "SELECT outbox_connect.outbox_write('%s', 'a', 'Made', '\"%d x\"'::jsonb)"
+              .formatted(database, number));
     }
   }
 

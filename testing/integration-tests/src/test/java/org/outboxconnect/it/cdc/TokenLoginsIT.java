@@ -213,7 +213,7 @@ class TokenLoginsIT {
 
   private static void install(String database, String options) throws Exception {
     PIPELINE.stack().postgres().createDatabase(database);
-    outboxctl("install --yes --db-user bearer" + url(database) + options);
+    outboxctl("install --yes --schema public --db-user bearer" + url(database) + options);
   }
 
   private static String outboxctl(String arguments) throws Exception {

@@ -260,7 +260,7 @@ class OneTableMonitorIT {
     Tools.run(
         0,
         Tools.OUTBOXCTL,
-        "install --yes --shared-roles --db-user new_connector --schema outbox_connect --adopt public.outbox --adopt-arg slot_name=outbox --writer my_service --url %s --connect %s --bootstrap-server %s"
+        "install --yes --store-password --shared-roles --db-user new_connector --adopt public.outbox --adopt-arg slot_name=outbox --writer my_service --url %s --connect %s --bootstrap-server %s"
             .formatted(
                 url(postgres().user(), postgres().password()),
                 worker(),
