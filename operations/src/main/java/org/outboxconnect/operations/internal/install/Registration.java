@@ -104,7 +104,7 @@ public final class Registration {
 
   /** Returns the hint for an outbox whose slot belongs to another database. */
   public static String remedyForCopy(PostgresDatabase database) {
-    return "give this copy its own relay and topics with `outboxctl install --connect URL --name outbox_%1$s --topic-pattern '%1$s.${aggregate_type}.events'`; omit the pattern if it replaces the original"
+    return "give this copy its own relay and topics with `outboxctl install --connect URL --name outbox_%1$s --topic-pattern '%1$s.${aggregate_type}.events'`; if it replaces the original, give the original's pattern instead"
         .formatted(Roles.word(database.url().database()));
   }
 
@@ -134,6 +134,11 @@ public final class Registration {
         "SELECT true FROM pg_replication_slots WHERE slot_name = ANY (?::name[])",
         (Object) slots)) {
       throw copy(database, selected, original);
+    } else if (plan.context().hasConnect() && !options.hasTopicPattern()) {
+      throw CommandException.usage(
+          "This database seems to be a copy of [%s], and its connector could publish to that database's topics. Nothing was changed"
+              .formatted(original),
+          "name other topics, as in --topic-pattern 'copy.${aggregate_type}.events'; if this database replaces the original, give the original's pattern, by default '${aggregate_type}.events'");
     }
     StringBuilder sql = new StringBuilder();
     for (Outbox outbox : Registry.all(database)) {
@@ -154,9 +159,9 @@ public final class Registration {
         "Register %s with slot %s instead of slot %s, which stays with database %s"
             .formatted(selected.table(), slot, selected.slot(), original),
         List.of(sql.toString()));
-    if (!options.hasTopicPattern()) {
+    if (!plan.context().hasConnect()) {
       plan.warn(
-          "Without --topic-pattern, the copy's events and its unpublished rows can go to the topics of %s."
+          "Give the copy's connector its own topics, or the copy's events and its unpublished rows go to those of %s."
               .formatted(original));
     }
     plan.warn("Both databases keep the same roles.");

@@ -26,7 +26,9 @@ import org.outboxconnect.stack.process.WorkFolder;
 @Tag("extended")
 class SharedServerIT {
 
-  private static final String WRITE = "SELECT outbox_write('order', '1', 'Placed', '{}')";
+  private static final String WRITE =
+      "SELECT outbox_connect.outbox_write('order', '1', 'Placed', '{}')";
+  private static final String WRITE_ADOPTED = "SELECT events_write('order', '1', 'Placed', '{}')";
   private static final String QUICK = "--set=heartbeat.interval.ms=300";
 
   @RegisterExtension final Installation shop = new Installation();
@@ -78,11 +80,11 @@ class SharedServerIT {
           "CREATE ROLE job LOGIN PASSWORD 'pw' IN ROLE outbox_writer, outbox_monitor");
 
       run(server, "shop", "job", WRITE);
-      run(server, "billing", "job", "SELECT * FROM outbox_status");
-      run(server, "billing", "billing_app", WRITE, WRITE.replace("outbox_", "events_"));
+      run(server, "billing", "job", "SELECT * FROM outbox_connect.outbox_status");
+      run(server, "billing", "billing_app", WRITE, WRITE_ADOPTED);
       for (String login : List.of("shop_app", "shop_connector", "shop_admin", "job")) {
         for (String sql :
-            List.of(WRITE, WRITE.replace("outbox_", "events_"), "SELECT payload FROM outbox")) {
+            List.of(WRITE, WRITE_ADOPTED, "SELECT payload FROM outbox_connect.outbox")) {
           assertThatThrownBy(() -> run(server, "billing", login, sql))
               .hasMessageContaining("permission denied");
         }
@@ -204,7 +206,12 @@ class SharedServerIT {
         } else {
           run(server, team, server.user(), "SET ROLE outbox_writer", WRITE);
         }
-        run(server, team, server.user(), "SET ROLE outbox_monitor", "TABLE outbox_status");
+        run(
+            server,
+            team,
+            server.user(),
+            "SET ROLE outbox_monitor",
+            "TABLE outbox_connect.outbox_status");
       }
       assertThat(warned).hasSize(sharesRoles ? 0 : 1);
     }
@@ -220,7 +227,7 @@ class SharedServerIT {
         .exits(0);
     shop.run(
         "SELECT outbox_set_relay('cdc')",
-        "SELECT outbox_write('%s', 'a', 'Placed', '1')".formatted(name));
+        "SELECT outbox_connect.outbox_write('%s', 'a', 'Placed', '1')".formatted(name));
     try (Connection server = shop.postgres().connect();
         Statement statement = server.createStatement()) {
       statement.execute("CREATE DATABASE %1$s_copy TEMPLATE %1$s".formatted(name));
@@ -235,14 +242,22 @@ class SharedServerIT {
 
     Ctl.Result refusal = operator.paste("outboxctl recover " + options).exits(1);
     assertThat(operator.paste("outboxctl install " + options).exits(1).err())
-        .isEqualTo(refusal.err());
-    operator.paste(Operator.commands(refusal.err()).get(0) + " " + QUICK).exits(0);
+        .isEqualTo(refusal.err().replace(" --schema outbox_connect", ""));
+    String ownTopics = Operator.commands(refusal.err()).get(0);
+    String sameTopics = ownTopics.replaceFirst(" --topic-pattern \\S+", " --store-password");
+    for (String incomplete : List.of(sameTopics, ownTopics)) {
+      Ctl.Result result = operator.paste(incomplete).exits(2);
+      assertThat(result.out()).doesNotContain("Plan");
+      assertThat(result.err())
+          .contains(incomplete.equals(sameTopics) ? "--topic-pattern" : "--db-password-ref");
+    }
+    operator.paste(ownTopics + " --store-password " + QUICK).exits(0);
 
     run(
         shop.postgres(),
         name + "_copy",
         shop.postgres().user(),
-        "SELECT outbox_write('%s', 'a', 'Placed', '2')".formatted(name));
+        "SELECT outbox_connect.outbox_write('%s', 'a', 'Placed', '2')".formatted(name));
     assertThat(shop.records(name + "_copy." + shop.topic(), 1))
         .extracting(ConsumerRecord::value)
         .containsExactly("2");
