@@ -27,7 +27,8 @@ class ReferencePagesTest {
       """
       ```shell
       OUTBOX_DB_PASSWORD=$(cat db-password) outboxctl install --relay %1$s --url postgres://admin@db/shop \\
-        --connect http://localhost:8083 --db-password-ref '${dir:/etc/outbox/secrets:db-password}'
+        --connect http://localhost:8083 --bootstrap-server localhost:9092 \\
+        --db-password-ref '${dir:/etc/outbox/secrets:db-password}'
       ```
 
       This [installs the outbox](../guides/install.md) and creates a connector from [`outbox-%1$s.json`](../../connector-configs/outbox-%1$s.json), with the database's address and login filled in. To create it yourself, [give the workers the variables and the password file](../guides/connectors.md#worker-properties), and post that file to Connect:

@@ -40,7 +40,7 @@ import picocli.CommandLine.Option;
     name = "install",
     description = {
       "Install or upgrade an outbox and its relay, or an inbox.",
-      "On PostgreSQL it applies the migrations and creates the roles, the publication and the slot. With --connect it also creates the connector and waits for a test event. It needs a superuser, or a role with CREATEROLE and, for CDC, REPLICATION.",
+      "On PostgreSQL it applies the migrations and creates the roles, the publication and the slot. With --connect and --bootstrap-server it also creates the connector and waits for a test event. It needs a superuser, or a role with CREATEROLE and, for CDC, REPLICATION.",
       "A new installation goes into the schema outbox_connect, and an existing one stays where it is. If the database has several, name yours with --schema.",
       "The connector gets the address of --url, and a login role whose password is read from OUTBOX_DB_PASSWORD. A new connector needs --db-password-ref, which says where the workers find that password, or else --store-password. Run it again with OUTBOX_DB_PASSWORD or --db-password-ref to change the password. An existing connector changes only by --set, --explicit-topics and the --db options, and moves from Debezium's own class to OutboxCdcSource with OutboxConverter."
     })
