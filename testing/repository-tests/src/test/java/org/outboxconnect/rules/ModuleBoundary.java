@@ -148,6 +148,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.outboxconnect.mongodb",
               "com.mongodb..",
               "org.outboxconnect.relay",
+              "org.outboxconnect.relay.internal.kafka", // the replicas of a dead-letter topic
               "org.outboxconnect.schema..",
               "org.springframework..",
               SQL,
