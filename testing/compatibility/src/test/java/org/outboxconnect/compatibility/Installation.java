@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import java.nio.file.Files;
 import java.sql.SQLException;
+import java.util.List;
 import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.configuration.FluentConfiguration;
 import org.outboxconnect.schema.SchemaScripts;
@@ -19,6 +20,8 @@ final class Installation {
   private static final String PRODUCER = Worker.DATABASE;
   private static final String CONSUMER = "consumer";
   private static final String MIGRATIONS = "classpath:org/outboxconnect/schema/migrations/";
+  private static final String OWNER_ROLES =
+      "SELECT rolname FROM pg_roles WHERE starts_with(rolname, 'outbox_owner')";
 
   final Database producerAdmin;
   final Database consumerAdmin;
@@ -93,6 +96,7 @@ final class Installation {
 
   /** The upgrade procedure. A new manual step belongs here and in the manual. */
   void upgrade() throws SQLException {
+    List<String> roles = producerAdmin.column(OWNER_ROLES);
     migrate(producerMigrator, "outbox", SchemaScripts.OUTBOX);
     migrate(consumerMigrator, "inbox", SchemaScripts.INBOX);
     for (Outbox outbox : Outbox.values()) {
@@ -101,6 +105,9 @@ final class Installation {
         runAdminFile(outbox, script.text());
       }
     }
+    assertThat(producerAdmin.column(OWNER_ROLES))
+        .as("an existing installation keeps its roles")
+        .containsExactlyInAnyOrderElementsOf(roles);
   }
 
   int pendingOutboxMigrations() {

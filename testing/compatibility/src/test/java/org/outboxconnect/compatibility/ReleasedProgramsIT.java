@@ -86,7 +86,7 @@ class ReleasedProgramsIT {
     if (installer == Installer.OUTBOXCTL) {
       succeed(
           new Outboxctl(Current.outboxctlJar(), Servers.environment(Worker.DATABASE)),
-          "install --yes --relay cdc --inbox");
+          "install --yes --relay cdc --inbox --schema public");
       return;
     }
     for (SchemaScripts part : List.of(SchemaScripts.OUTBOX, SchemaScripts.INBOX)) {

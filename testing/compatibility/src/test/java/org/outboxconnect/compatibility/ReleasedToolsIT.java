@@ -216,7 +216,7 @@ class ReleasedToolsIT {
   private void installCurrent(String database, String nameAndOptions) throws Exception {
     Result result =
         new Outboxctl(Current.outboxctlJar(), Servers.environment(database))
-            .run("install --yes --relay cdc --name " + nameAndOptions);
+            .run("install --yes --relay cdc --schema public --name " + nameAndOptions);
     assertThat(result.exitCode()).as("the current install: %s", result).isZero();
   }
 

@@ -29,7 +29,8 @@ final class Servers {
 
   static synchronized PostgresServer postgres() {
     if (postgres == null) {
-      postgres = PostgresServer.builder().start(FOLDER);
+      // Off is the default for users, and an upgrade must keep the released roles with it.
+      postgres = PostgresServer.builder().setting("outbox.shared_roles", "off").start(FOLDER);
     }
     return postgres;
   }
