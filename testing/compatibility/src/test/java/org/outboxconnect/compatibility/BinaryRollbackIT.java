@@ -143,6 +143,8 @@ class BinaryRollbackIT {
     Servers.postgres().createDatabase(Worker.DATABASE);
     database = new Database(Servers.postgres().dataSource(Worker.DATABASE));
     database.execute(
+        // The CDC connector of 0.2.0 finds only an installation of the role outbox_owner.
+        "ALTER DATABASE %s SET outbox.shared_roles = on".formatted(Worker.DATABASE),
         "CREATE ROLE relay SUPERUSER LOGIN PASSWORD '%s'".formatted(Database.PASSWORD));
     try (Connection connection = database.dataSource().getConnection()) {
       SchemaScripts.OUTBOX.apply(connection);
