@@ -2,6 +2,7 @@ package org.outboxconnect.client;
 
 import static java.util.Objects.requireNonNull;
 
+import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -15,7 +16,8 @@ import org.outboxconnect.client.internal.tracing.TraceContext;
 import org.outboxconnect.contract.internal.Envelope;
 
 /** Holds validated events as the schema's write functions take them: one array per column. */
-final class EventColumns {
+final class EventColumns implements Serializable {
+  private static final long serialVersionUID = 1L;
 
   // Limits the total length of the payloads and headers of one call. A message to PostgreSQL cannot
   // exceed 1 GiB, and the driver copies it more than once.
@@ -74,6 +76,27 @@ final class EventColumns {
       columns.payloads[i] = stored(LargePayloads.placeholder(events.get(i)), reference);
     }
     return columns;
+  }
+
+  /** Joins several lists of validated events, in their order. */
+  static EventColumns concat(List<EventColumns> parts) {
+    EventColumns all = new EventColumns(parts.stream().mapToInt(EventColumns::size).sum());
+    List<String[]> targets = all.arrays();
+    int start = 0;
+    for (EventColumns part : parts) {
+      List<String[]> sources = part.arrays();
+      for (int column = 0; column < sources.size(); column++) {
+        System.arraycopy(sources.get(column), 0, targets.get(column), start, part.size());
+      }
+      System.arraycopy(part.topics, 0, all.topics, start, part.size());
+      if (all.firstBinary == OutboxException.NO_EVENT
+          && part.firstBinary != OutboxException.NO_EVENT) {
+        all.firstBinary = start + part.firstBinary;
+      }
+      all.characters += part.characters;
+      start += part.size();
+    }
+    return all;
   }
 
   /**
@@ -146,6 +169,11 @@ final class EventColumns {
   /** The IDs, in the order of the events. */
   List<String> ids() {
     return List.of(ids);
+  }
+
+  /** The total length of the payloads and headers. */
+  long characters() {
+    return characters;
   }
 
   int size() {

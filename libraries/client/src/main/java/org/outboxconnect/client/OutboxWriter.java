@@ -166,16 +166,28 @@ public final class OutboxWriter {
     // thread changes the list.
     List<OutboxEvent> batch =
         Arrays.asList(requireNonNull(events, "events").toArray(new OutboxEvent[0]));
-    String what = batch.size() == 1 ? "append 1 event" : "append %d events".formatted(batch.size());
-    CallerTransaction.require(connection, what);
-    if (batch.isEmpty()) {
-      return;
+    CallerTransaction.require(connection, describeAppend(batch.size()));
+    if (!batch.isEmpty()) {
+      Backend backend = Backend.of(connection);
+      write(connection, backend, check(backend, batch));
     }
-    if (Backend.of(connection) instanceof StandardBackend standard) {
-      inserts.execute(standard.sql(), columns(batch, textPayloads), what);
+  }
+
+  /** Validates events for a database, and uploads their large payloads. */
+  EventColumns check(Backend backend, List<OutboxEvent> events) {
+    return columns(events, backend instanceof StandardBackend ? textPayloads : payloads);
+  }
+
+  void write(Connection connection, Backend backend, EventColumns events) throws SQLException {
+    if (backend instanceof StandardBackend standard) {
+      inserts.execute(standard.sql(), events, describeAppend(events.size()));
     } else {
-      statements.execute(connection, columns(batch, payloads), what);
+      statements.execute(connection, events, describeAppend(events.size()));
     }
+  }
+
+  static String describeAppend(int events) {
+    return events == 1 ? "append 1 event" : "append %d events".formatted(events);
   }
 
   /**

@@ -18,9 +18,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /**
  * Observes Hibernate's side of a Spring transaction. During Spring's commit, Hibernate flushes the
  * session and runs callbacks of its own before it commits. After the flush and the callbacks, but
- * still before Hibernate commits, this class runs the <i>last check</i>. That check throws if the
- * transaction must not commit, for example because one of the transaction's events could not be
- * written.
+ * still before Hibernate commits, this class runs the <i>last check</i>. That check first writes
+ * the events that have waited for the flush, and throws if the transaction must not commit, for
+ * example because one of the transaction's events could not be written.
  *
  * <p>This class also notes whether the transaction has committed or rolled back. The class needs
  * Hibernate on the class path.
@@ -30,25 +30,30 @@ final class HibernateTransaction implements TransactionObserver {
   private final LogicalConnectionImplementor connection;
   private final PhysicalJdbcTransaction physical;
   private final Runnable lastCheck;
+  private final Runnable afterRollback;
   boolean hasRolledBack;
 
-  private HibernateTransaction(SessionImplementor session, Runnable lastCheck) {
+  private HibernateTransaction(
+      SessionImplementor session, Runnable lastCheck, Runnable afterRollback) {
     this.coordinator = session.getTransactionCoordinator();
     this.connection = session.getJdbcCoordinator().getLogicalConnection();
     this.physical = connection.getPhysicalJdbcTransaction();
     this.lastCheck = lastCheck;
+    this.afterRollback = afterRollback;
   }
 
   /**
    * Starts to observe the transaction that the manager has just begun. Returns null if that
    * transaction is not run by Hibernate.
    */
-  static @Nullable HibernateTransaction of(PlatformTransactionManager manager, Runnable lastCheck) {
+  static @Nullable HibernateTransaction of(
+      PlatformTransactionManager manager, Runnable lastCheck, Runnable afterRollback) {
     if (manager instanceof ResourceTransactionManager resources
         && TransactionSynchronizationManager.getResource(resources.getResourceFactory())
             instanceof EntityManagerHolder holder
         && holder.getEntityManager().getDelegate() instanceof SessionImplementor session) {
-      HibernateTransaction transaction = new HibernateTransaction(session, lastCheck);
+      HibernateTransaction transaction =
+          new HibernateTransaction(session, lastCheck, afterRollback);
       if (transaction.isOpen()) {
         transaction.coordinator.addObserver(transaction);
         return transaction;
@@ -98,5 +103,8 @@ final class HibernateTransaction implements TransactionObserver {
   @Override
   public void afterCompletion(boolean successful, boolean delayed) {
     hasRolledBack = !successful;
+    if (hasRolledBack) {
+      afterRollback.run();
+    }
   }
 }

@@ -12,6 +12,7 @@ import java.util.function.BiConsumer;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.CurrentTransaction;
+import org.outboxconnect.client.DeferredEvents;
 import org.outboxconnect.client.InvalidEventException;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
@@ -67,7 +68,8 @@ final class JdbcOutbox implements Outbox, RecordStore {
       transaction.flushEntities();
     }
     List<OutboxEvent> batch = converter.of(events);
-    write(batch, transaction);
+    // An event must not overtake the sends that wait for the commit.
+    write(batch, transaction, transaction.sends.waiting());
     return Events.ids(batch);
   }
 
@@ -78,7 +80,15 @@ final class JdbcOutbox implements Outbox, RecordStore {
 
   @Override
   public void append(OutboxEvent event, Tracked transaction) {
-    write(List.of(event), transaction);
+    // Let the send wait for JPA's flush at the commit, which locks the changed rows. Flushing here
+    // could fail, because an entity may be incomplete, or a flush may already be running. A writer
+    // that locks aggregates keeps the commit order without that wait.
+    DeferredEvents deferred =
+        transaction.isHibernate() && !writer.locksAggregates()
+            ? transaction.sends.open(
+                writer, all -> transaction.runOwn(() -> onConnection(dataSource, all::write)))
+            : null;
+    write(List.of(event), transaction, deferred);
   }
 
   @Override
@@ -112,9 +122,11 @@ final class JdbcOutbox implements Outbox, RecordStore {
     onConnection(dataSource, same -> CurrentTransaction.jdbc(writer, () -> same).preventCommit());
   }
 
-  private void write(List<OutboxEvent> batch, Tracked transaction) {
+  /** Writes the events at once, or adds them to {@code deferred} unless that is null. */
+  private void write(
+      List<OutboxEvent> batch, Tracked transaction, @Nullable DeferredEvents deferred) {
     declareTopics(batch);
-    transaction.runOwn(() -> append(batch, transaction));
+    transaction.runOwn(() -> append(batch, transaction, deferred));
     Committed.of(batch, committed).forEach(transaction::onCommit);
   }
 
@@ -126,7 +138,8 @@ final class JdbcOutbox implements Outbox, RecordStore {
     }
   }
 
-  private void append(List<OutboxEvent> batch, Tracked transaction) {
+  private void append(
+      List<OutboxEvent> batch, Tracked transaction, @Nullable DeferredEvents deferred) {
     onConnection(
         dataSource,
         connection -> {
@@ -141,15 +154,19 @@ final class JdbcOutbox implements Outbox, RecordStore {
             throw new IllegalTransactionStateException(
                 "Cannot publish: the transaction is read-only, so its other changes may not be saved. [Hint: publish in a read-write transaction]");
           }
+          Action append =
+              deferred == null
+                  ? same -> AggregateLocks.append(writer, same, batch, transaction)
+                  : same -> deferred.add(same, batch);
           if (SqlMigrator.supports(connection)) {
-            appendGuarded(connection, batch, transaction);
+            appendGuarded(connection, append, transaction);
           } else {
             // Check at commit that PostgreSQL has not aborted the transaction. If the application
             // has caught an SQL error and continued, the driver's commit would roll back without an
             // exception.
             transaction.checkAtCommit(
                 () -> onConnection(dataSource, OutboxWriter::requireCommittable));
-            AggregateLocks.append(writer, connection, batch, transaction);
+            append.on(connection);
           }
           if (relay != null) {
             transaction.wakeUp = relay.afterCommitOn(connection);
@@ -166,7 +183,7 @@ final class JdbcOutbox implements Outbox, RecordStore {
     tracker.guard(dataSource);
   }
 
-  private void appendGuarded(Connection connection, List<OutboxEvent> batch, Tracked transaction)
+  private void appendGuarded(Connection connection, Action append, Tracked transaction)
       throws SQLException {
     // Make sure that later transactions get a TransactionGuard. The starter normally turns the
     // guards on when the application starts, if it finds a database other than PostgreSQL. If the
@@ -176,7 +193,7 @@ final class JdbcOutbox implements Outbox, RecordStore {
     TransactionGuard guard = transaction.guard;
     transaction.checkAtCommit(() -> onConnection(dataSource, same -> guard.requireIntact()));
     try {
-      writer.appendAll(connection, batch);
+      append.on(connection);
     } catch (InvalidEventException | PayloadStoreException nothingWasSent) {
       throw nothingWasSent;
     } catch (SQLException | RuntimeException rolledBack) {

@@ -12,9 +12,9 @@ interface RecordStore {
   Optional<Tracked> transaction();
 
   /**
-   * Writes the event in the transaction. Unlike {@code Outbox.publish}, this method never flushes
-   * pending JPA changes first, because the caller may be a JPA entity callback that runs during a
-   * flush.
+   * Writes the event in the transaction, at the latest just before its commit. Unlike {@code
+   * Outbox.publish}, this method never flushes pending JPA changes first, because the caller may be
+   * a JPA entity callback that runs during a flush.
    */
   void append(OutboxEvent event, Tracked transaction);
 

@@ -45,6 +45,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class Tracked implements TransactionSynchronization, PriorityOrdered {
   final TransactionExecution execution;
   final TransactionGuard guard = new TransactionGuard();
+  final DeferredSends sends = new DeferredSends();
 
   /**
    * The aggregates that are locked for this transaction's events, if {@code outbox.lock-aggregates}
@@ -81,7 +82,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   private Map<Runnable, Integer> afterCommit = new HashMap<>();
   private final IdentityHashMap<Object, Saved> savepoints = new IdentityHashMap<>();
   private Runnable lastCheck = () -> {};
-  private @Nullable UnexpectedRollbackException refusal;
+  private @Nullable RuntimeException refusal;
   private @Nullable UUID id;
   private boolean lacksEvent;
   private boolean hasFailed; // a statement or an inner transactional method has failed
@@ -91,7 +92,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   /** The completion status, such as STATUS_COMMITTED; null until Spring reports it. */
   private @Nullable Integer outcome;
 
-  private record Saved(Map<Runnable, Integer> afterCommit, int locks) {}
+  private record Saved(Map<Runnable, Integer> afterCommit, int locks, int sends) {}
 
   Tracked(TransactionExecution transaction, PlatformTransactionManager manager) {
     this.execution = transaction;
@@ -112,7 +113,10 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
                     resource.equals(begun) || TransactionTracker.ownerOf(resource).isEmpty())
             .toList();
     this.hibernate =
-        TransactionTracker.HAS_HIBERNATE ? HibernateTransaction.of(manager, this::check) : null;
+        TransactionTracker.HAS_HIBERNATE
+            ? HibernateTransaction.of(
+                manager, this::afterHibernateFlush, () -> sends.discardFrom(0))
+            : null;
   }
 
   void guardStatements(DataSource dataSource) {
@@ -232,6 +236,31 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
     }
   }
 
+  boolean isHibernate() {
+    return hibernate != null;
+  }
+
+  /** Writes the sends that have waited for the flush, and runs the last check. */
+  private void afterHibernateFlush() {
+    try {
+      if (!isMissingEvent()) {
+        sends.write();
+      }
+    } catch (RuntimeException e) {
+      throw refuse(e);
+    }
+    check();
+  }
+
+  /**
+   * Whether an event could not be written. That prevents the commit only while the rollback-only
+   * flag is still set. A rollback to a savepoint clears the flag, and the transaction may then
+   * commit.
+   */
+  private boolean isMissingEvent() {
+    return lacksEvent && execution.isRollbackOnly();
+  }
+
   /** Sets the check that runs immediately before the commit. */
   void checkAtCommit(Runnable check) {
     lastCheck = () -> runOwn(check);
@@ -261,19 +290,12 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
    */
   private void check() {
     try {
-      // A missing event prevents the commit only while the rollback-only flag is still set. A
-      // rollback to a savepoint clears that flag, and the transaction is then allowed to commit.
-      if (lacksEvent && execution.isRollbackOnly()) {
+      if (isMissingEvent()) {
         throw TransactionGuard.missingEvent();
       }
       lastCheck.run();
     } catch (UnexpectedRollbackException e) {
-      // Do not throw the UnexpectedRollbackException here. Spring would assume that the transaction
-      // is already rolled back, and Spring's cleanup of the connection would then commit it. Throw
-      // an IllegalStateException instead, and keep the original exception, so that reportRefusal
-      // can throw it after the rollback.
-      refusal = e;
-      throw new IllegalStateException(e.getMessage());
+      throw refuse(e);
     } catch (AbortedTransactionException aborted) {
       hasFailed = true;
       throw aborted;
@@ -281,8 +303,19 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * If the last check has refused the commit, throws the {@link UnexpectedRollbackException} that
-   * {@link #check} has kept. Call this method after the transaction has been rolled back.
+   * Keeps the reason why the transaction must not commit, and returns a substitute to throw. {@link
+   * #reportRefusal} throws the reason itself after the rollback. Thrown at once, it would be
+   * wrapped by Hibernate. For an {@link UnexpectedRollbackException}, Spring would even assume that
+   * the transaction is already rolled back, and its cleanup of the connection would then commit it.
+   */
+  private IllegalStateException refuse(RuntimeException reason) {
+    refusal = reason;
+    return new IllegalStateException(reason.getMessage());
+  }
+
+  /**
+   * If the commit has been refused, throws the reason that {@link #refuse} has kept. Call this
+   * method after the transaction has been rolled back.
    */
   void reportRefusal() {
     if (refusal != null) {
@@ -312,12 +345,12 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
 
   @Override
   public void savepoint(Object savepoint) {
-    savepoints.put(savepoint, new Saved(Map.copyOf(afterCommit), locks.size()));
+    savepoints.put(savepoint, new Saved(Map.copyOf(afterCommit), locks.size(), sends.size()));
   }
 
   /**
-   * Forgets the after-commit actions and the aggregate locks that were added after the savepoint.
-   * Spring rolls back to a savepoint when a NESTED transaction fails. The events of that
+   * Forgets the deferred sends, after-commit actions and aggregate locks that were added after the
+   * savepoint. Spring rolls back to a savepoint when a NESTED transaction fails. The events of that
    * transaction are then never committed, and the database releases its locks.
    */
   @Override
@@ -326,6 +359,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
     if (saved != null) {
       afterCommit = new HashMap<>(saved.afterCommit);
       locks.stream().skip(saved.locks).toList().forEach(locks::remove);
+      sends.discardFrom(saved.sends);
     }
   }
 
@@ -369,6 +403,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   @Override
   public void afterCompletion(int status) {
     outcome = status;
+    sends.close();
     if (warnings != null && hasRolledBack()) {
       warnings.afterRollback(hasFailed && !lacksEvent);
     }

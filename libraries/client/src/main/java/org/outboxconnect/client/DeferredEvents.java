@@ -1,0 +1,157 @@
+package org.outboxconnect.client;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.internal.Backend;
+import org.outboxconnect.contract.internal.Queries;
+
+/**
+ * The events that one transaction has accepted, but will write only just before its commit. This
+ * class is for integrations with a framework that delays its own statements, as JPA does. It is not
+ * thread-safe.
+ *
+ * <p>A polling relay sends an aggregate's events in the order of their rows. That is the commit
+ * order only if each transaction locks the aggregate before it writes the row. The rows must
+ * therefore follow the framework's delayed updates, which take those locks.
+ *
+ * <p>Each call of {@link #add} is an <i>entry</i>, and the entries are numbered from 0.
+ */
+public final class DeferredEvents implements AutoCloseable {
+  private static final int MAX_BATCH_EVENTS = 1_000;
+  private static final long MAX_BATCH_CHARACTERS = 1_000_000;
+
+  /**
+   * Reads the number of entries from a setting of the transaction, and then stores a new number. A
+   * rollback to a savepoint restores the setting, which shows the entries that it has undone. The
+   * query also reports how the previous transaction ended, in case the application has committed or
+   * rolled back on the connection itself.
+   */
+  private static final String EXCHANGE_COUNT =
+      """
+      SELECT pg_catalog.pg_current_xact_id()::text, pg_catalog.pg_xact_status(?::text::xid8),
+        NULLIF(pg_catalog.current_setting('outbox.deferred_entries', true), '')::int,
+        pg_catalog.set_config('outbox.deferred_entries', ?, true)""";
+
+  private final OutboxWriter writer;
+  private final EventSpool entries = new EventSpool();
+  private final BitSet discarded = new BitSet();
+  private @Nullable String transactionId;
+
+  /** The number of entries that belong to database transactions which have already ended. */
+  private int settled;
+
+  private record ServerState(String transactionId, boolean hasCommittedPrevious, int entries) {}
+
+  /** Creates an empty list, whose events the writer will check and write. */
+  public DeferredEvents(OutboxWriter writer) {
+    this.writer = writer;
+  }
+
+  /**
+   * Checks the events as {@link OutboxWriter#appendAll} does, and keeps them with the current trace
+   * context. What only the database can refuse is refused by {@link #write}.
+   */
+  public void add(Connection connection, List<OutboxEvent> events) throws SQLException {
+    CallerTransaction.require(connection, OutboxWriter.describeAppend(events.size()));
+    if (!events.isEmpty()) {
+      EventColumns checked = writer.check(Backend.of(connection), events);
+      followRollbacks(connection, size() + 1);
+      entries.add(checked);
+    }
+  }
+
+  /** The number of entries so far, including the discarded ones. */
+  public int size() {
+    return entries.size();
+  }
+
+  /** Discards the entries that were added since {@link #size} returned this number. */
+  public void discardFrom(int size) {
+    discarded.set(size, size());
+  }
+
+  /** Writes the remaining events in the order in which they were added. Call it only once. */
+  public void write(Connection connection) throws SQLException {
+    CallerTransaction.requireCommittable(connection);
+    followRollbacks(connection, size());
+    Batch batch = new Batch(connection);
+    entries.read(
+        (index, entry) -> {
+          if (!discarded.get(index)) {
+            batch.add(entry);
+          }
+        });
+    batch.write();
+  }
+
+  /** Discards the entries that PostgreSQL has rolled back, and tells it the new number. */
+  private void followRollbacks(Connection connection, int newSize) throws SQLException {
+    if (!Backend.of(connection).abortsTransactions()) {
+      return;
+    }
+    ServerState server =
+        Queries.one(
+            connection,
+            EXCHANGE_COUNT,
+            row ->
+                new ServerState(
+                    row.getString(1), "committed".equals(row.getString(2)), row.getInt(3)),
+            transactionId,
+            Integer.toString(newSize));
+    if (server.transactionId.equals(transactionId)) {
+      discardFrom(Math.max(settled, server.entries));
+    } else {
+      if (!server.hasCommittedPrevious) {
+        discardFrom(settled);
+      }
+      settled = size();
+      transactionId = server.transactionId;
+    }
+  }
+
+  /** Releases the events, whether or not they were written. */
+  @Override
+  public void close() {
+    entries.close();
+  }
+
+  /** Combines consecutive entries, so that one statement writes them. */
+  private final class Batch {
+    private final Connection connection;
+    private final List<EventColumns> parts = new ArrayList<>();
+    private final Set<String> ids = new HashSet<>();
+    private long characters;
+
+    Batch(Connection connection) {
+      this.connection = connection;
+    }
+
+    void add(EventColumns entry) throws SQLException {
+      // A repeated ID begins a new statement, because the IDs of one statement must be distinct.
+      if (ids.size() >= MAX_BATCH_EVENTS
+          || characters >= MAX_BATCH_CHARACTERS
+          || !Collections.disjoint(ids, entry.ids())) {
+        write();
+      }
+      parts.add(entry);
+      ids.addAll(entry.ids());
+      characters += entry.characters();
+    }
+
+    void write() throws SQLException {
+      if (!parts.isEmpty()) {
+        writer.write(connection, Backend.of(connection), EventColumns.concat(parts));
+      }
+      parts.clear();
+      ids.clear();
+      characters = 0;
+    }
+  }
+}
