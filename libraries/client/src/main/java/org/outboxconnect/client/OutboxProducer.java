@@ -39,9 +39,9 @@ import org.outboxconnect.client.internal.tracing.AgentSend;
 public final class OutboxProducer<K, V> implements Producer<K, V> {
   /**
    * The setting that decides what happens if a record already has a header {@code eventId}. With
-   * {@code true}, the header is kept, which needs a relay of release 0.6.0 or later. With {@code
-   * false}, the header is replaced with a new ID. Without the setting, the header is replaced and a
-   * warning is logged.
+   * {@code true}, the header is kept. With {@code false}, the header is replaced with a new ID.
+   * Without the setting, the header is replaced only if it was copied from a record that the
+   * sending thread is consuming, and any other header fails the send.
    */
   public static final String KEEP_EVENT_ID_CONFIG = "outbox.keep.event.id";
 
@@ -155,7 +155,7 @@ public final class OutboxProducer<K, V> implements Producer<K, V> {
     return cause instanceof KafkaException known
         ? known
         : new KafkaException(
-            "The transaction cannot commit. "
+            "The record is not sent, and if it has a transaction, that cannot commit. "
                 + String.valueOf(cause.getMessage())
                     .replace(", the transaction is still usable", ""),
             cause);

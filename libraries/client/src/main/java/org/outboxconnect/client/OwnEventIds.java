@@ -9,6 +9,7 @@ import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.internal.CallSites;
+import org.outboxconnect.client.internal.ConsumedIds;
 import org.outboxconnect.client.internal.RecordIds;
 import org.outboxconnect.contract.internal.HeaderNames;
 import org.outboxconnect.contract.internal.Utf8;
@@ -17,6 +18,10 @@ import org.outboxconnect.contract.internal.Utf8;
  * Decides whether a record keeps its own event ID. A record that the application passes to {@link
  * OutboxProducer} may already have a header {@code eventId}. That header is either kept or replaced
  * with a new ID. Thread-safe.
+ *
+ * <p>Neither choice is safe for every application. If a chosen ID is replaced, consumers apply an
+ * event twice when it is sent twice. If a copied ID is kept, they skip the new record as a
+ * duplicate of the one that it came from.
  */
 final class OwnEventIds {
 
@@ -38,7 +43,7 @@ final class OwnEventIds {
     if (own == null || own.value() == null || own.value().length == 0) {
       return null;
     } else if (keeps == null) {
-      warnOfReplacement(record.topic());
+      requireCopied(own, record.topic());
       return null;
     } else if (keeps && RecordIds.uuid(own) == null && isFirstFor(record.topic())) {
       System.getLogger(OutboxProducer.class.getName())
@@ -50,16 +55,15 @@ final class OwnEventIds {
     return keeps ? textOf(own) : null;
   }
 
-  private void warnOfReplacement(String topic) {
-    if (isFirstFor(topic)) {
-      System.getLogger(OutboxProducer.class.getName())
-          .log(
-              Level.WARNING,
-              "%s sends to topic [%s] with a header eventId, which the outbox replaces, so consumers cannot recognize an event that is sent twice. This is logged once for each topic. [Hint: set outbox.kafka.keep-event-id=true, or without Spring %s=true; choose false if the header is copied from a consumed record]"
-                  .formatted(
-                      CallSites.current().orElse("A framework"),
-                      topic,
-                      OutboxProducer.KEEP_EVENT_ID_CONFIG));
+  private static void requireCopied(Header id, String topic) {
+    if (!ConsumedIds.contains(id.value())) {
+      throw new InvalidEventException(
+          "%s sends to topic [%s] with a header eventId that does not come from a record that this thread is consuming. [Hint: if the ID identifies this event, set outbox.kafka.keep-event-id=true; if it is copied from another record, set it to false, which replaces the ID; without Spring, the producer setting is %s]"
+              .formatted(
+                  CallSites.current().orElse("A framework"),
+                  topic,
+                  OutboxProducer.KEEP_EVENT_ID_CONFIG),
+          null);
     }
   }
 

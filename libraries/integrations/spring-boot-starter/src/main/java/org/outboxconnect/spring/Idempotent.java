@@ -12,8 +12,9 @@ import java.lang.annotation.Target;
  * transaction, and the method is not called for a duplicate. For a batch listener, the duplicates
  * are removed from the lists that the method receives as arguments.
  *
- * <p>The annotation does not change the listener container, its error handler or its retry topics.
- * Any exception from the method rolls the transaction back, and so does a call of {@code
+ * <p>The annotation does not change the application's error handler or its retry topics. If the
+ * application has neither, a failed record is retried with a backoff until it succeeds. Any
+ * exception from the method rolls the transaction back, and so does a call of {@code
  * Acknowledgment.nack}. If the method acknowledges a record, the acknowledgment takes effect after
  * the commit.
  *

@@ -81,4 +81,11 @@ public @interface InboxEventListener {
 
   /** Exceptions after which the event is dead-lettered without a retry. */
   Class<? extends Throwable>[] deadLetterOn() default {};
+
+  /**
+   * Whether {@code outbox.strict} applies to this method. That property makes the application fail
+   * to start if the method's writes may commit separately from the inbox row, as writes through
+   * R2DBC do. If this attribute is false for all methods of a consumer, that is only logged.
+   */
+  boolean strict() default true;
 }

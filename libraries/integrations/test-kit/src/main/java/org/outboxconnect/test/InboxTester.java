@@ -9,6 +9,7 @@ import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.MessageHandler;
+import org.outboxconnect.client.internal.ConsumedIds;
 
 /**
  * Delivers events to a handler through the real inbox, without Kafka. Each delivery is a
@@ -33,6 +34,7 @@ public final class InboxTester {
 
   /** Delivers a message once. The handler is called unless the inbox has recorded its ID. */
   public InboxOutcome deliver(InboxMessage message) throws Exception {
+    ConsumedIds.set(message.headers());
     return inbox.apply(
         dataSource, message.id(), (connection, id) -> handler.handle(connection, message));
   }

@@ -64,6 +64,12 @@ class IdempotentIT {
       return factory;
     }
 
+    /** Spring's default behaviour, which drops a record after ten attempts. */
+    @Bean
+    DefaultErrorHandler ownErrorHandler() {
+      return new DefaultErrorHandler();
+    }
+
     @Bean
     KafkaListenerErrorHandler toIndex() {
       return (message, failure) -> {

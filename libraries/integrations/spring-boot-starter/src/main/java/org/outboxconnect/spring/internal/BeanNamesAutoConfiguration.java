@@ -46,6 +46,7 @@ public final class BeanNamesAutoConfiguration {
           """
           inboxConsumerRegistry inboxContainerFactory inboxEventListeners inboxMetrics inboxPruning
           inboxTracing inboxTransactionRunner mongoOutbox outbox outboxClientFactoryCustomizer
+          outboxUnsafeListeners
           outboxCurrentTransaction outboxEventForwarder outboxHealthIndicator outboxHookCheck
           outboxHousekeeping outboxIdempotentCheck outboxIdempotentListeners outboxJsonCodec
           outboxMigrations outboxProducerChecks outboxProducerHooks outboxRelay outboxRelayConnection

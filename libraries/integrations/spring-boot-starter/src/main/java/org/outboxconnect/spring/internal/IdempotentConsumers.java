@@ -30,12 +30,6 @@ public interface IdempotentConsumers {
   List<Reader> readers();
 
   /**
-   * Returns a message for each problem that could make a listener skip a record that it has not
-   * applied. Each message also suggests a safe alternative.
-   */
-  List<String> unsafe();
-
-  /**
    * Calls the listeners of the record's topic, and returns whether the topic has any listeners. The
    * test kit, our library for an application's tests, uses this method to deliver records without
    * Kafka.

@@ -42,10 +42,12 @@ public class OutboxProperties {
   private boolean flushBeforePublish = true;
 
   /**
-   * Whether an unsafe Idempotent listener fails the start. Otherwise it is logged as an error, and
-   * shown in the health details.
+   * Whether a listener that can skip a record or apply it twice fails the start. Otherwise it is
+   * logged as an error, and shown in the health details.
    */
-  private boolean strict;
+  private boolean strict = true;
+
+  private boolean hasOwnStrict;
 
   /**
    * For a service that has only R2DBC: the JDBC URL for migrations, housekeeping and the relay, for
@@ -74,6 +76,12 @@ public class OutboxProperties {
 
   public void setStrict(boolean strict) {
     this.strict = strict;
+    hasOwnStrict = true;
+  }
+
+  /** Whether the application has set {@code outbox.strict}, instead of keeping its default. */
+  public boolean namesStrict() {
+    return hasOwnStrict;
   }
 
   public OutboxMode getMode() {

@@ -1,13 +1,12 @@
 package org.outboxconnect.spring.internal;
 
-import org.apache.commons.logging.LogFactory;
+import java.util.Optional;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.util.ClassUtils;
 
 /**
- * Warns about listeners that may write through R2DBC. The starter writes an event's inbox row in a
- * JDBC transaction. Writes through R2DBC do not join that transaction, so a retry can apply them
- * twice.
+ * Finds listeners that may write through R2DBC. The starter writes an event's inbox row in a JDBC
+ * transaction. Writes through R2DBC do not join that transaction, so a retry can apply them twice.
  */
 public final class ReactiveWork {
 
@@ -25,20 +24,21 @@ public final class ReactiveWork {
   private ReactiveWork() {}
 
   /**
-   * Warns whenever the application has an R2DBC connection factory, because the starter cannot tell
-   * whether the listener uses it.
+   * Returns a problem whenever the application has an R2DBC connection factory, because the starter
+   * cannot tell whether the listener uses it. The text has no subject, because the caller puts the
+   * listener's name in front of it.
    */
-  public static void warnIfPossible(String consumer, ListableBeanFactory beans) {
+  public static Optional<String> problem(ListableBeanFactory beans) {
     ClassLoader loader = ReactiveWork.class.getClassLoader();
     if (ClassUtils.isPresent(CONNECTION_FACTORY, loader)
         && beans.getBeanNamesForType(
                     ClassUtils.resolveClassName(CONNECTION_FACTORY, loader), true, false)
                 .length
             > 0) {
-      LogFactory.getLog(ReactiveWork.class)
-          .warn(
-              "Consumer [%s] records its events in a blocking transaction, and the application also has a ConnectionFactory. What its listener writes through R2DBC commits separately, so a retry can apply it twice. [Hint: if it writes through R2DBC, %s]"
-                  .formatted(consumer, SAFE_FORM));
+      return Optional.of(
+          "records its events in a blocking transaction, and the application also has a ConnectionFactory. What it writes through R2DBC commits separately, so a retry can apply it twice. [Hint: if it writes through R2DBC, %s; if it does not, set strict = false on its annotation]"
+              .formatted(SAFE_FORM));
     }
+    return Optional.empty();
   }
 }

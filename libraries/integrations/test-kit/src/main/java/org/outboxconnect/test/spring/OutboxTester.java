@@ -14,6 +14,7 @@ import org.outboxconnect.client.PayloadStore;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.MessageContext;
 import org.outboxconnect.client.consumer.TransactionRunner;
+import org.outboxconnect.client.internal.ConsumedIds;
 import org.outboxconnect.spring.internal.BeanNames;
 import org.outboxconnect.spring.internal.EventClass;
 import org.outboxconnect.spring.internal.IdempotentConsumers;
@@ -161,6 +162,7 @@ public final class OutboxTester {
   }
 
   private void apply(Listeners.Consumer consumer, InboxMessage message) throws Exception {
+    ConsumedIds.set(message.headers());
     String schema = properties.getInbox().getSchema();
     Inbox named = Inbox.forConsumer(consumer.name());
     Inbox inbox = schema == null ? named : named.inSchema(schema);

@@ -159,8 +159,8 @@ class ConvertedServiceIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"false, '', true", "true, true, true", "true, '', false"})
-  void should_keep_its_own_event_id_or_warn(
+  @CsvSource({"false, '', true", "true, true, true", "true, false, false"})
+  void should_keep_or_replace_its_own_event_id_as_configured(
       boolean hasStarter, String keep, boolean isKept, CapturedOutput log) {
     properties.put(Servers.HAS_STARTER, hasStarter);
     properties.put("outbox.kafka.keep-event-id", keep);
@@ -169,8 +169,6 @@ class ConvertedServiceIT {
       inTransaction(app, () -> send(app, "größe-1"));
 
       assertThat(eventIds(2)).hasSize(2).allMatch(id -> id.equals("größe-1") == isKept);
-      assertThat(log.getAll().matches("(?s).*ConvertedServiceIT.send\\S* sends [^\\n]* replaces.*"))
-          .isNotEqualTo(isKept);
       assertThat(log.getAll().contains("is not a UUID")).isEqualTo(hasStarter && isKept);
     }
   }

@@ -175,11 +175,6 @@ class UnchangedTransactionsIT {
       List<String> events) {
     String what = mode + " " + each;
     boolean publishes = mode == Mode.PUBLISHING || mode == Mode.SENDING;
-    if (mode == Mode.SENDING && each.scenario.equals("readOnly")) { // stored separately
-      softly.assertThat(with.rows()).as(what).isEqualTo(without.rows());
-      softly.assertThat(with.exception()).as(what).isEqualTo(without.exception());
-      return;
-    }
     Result intended = intended(setup, each.scenario, mode, without);
     if (intended != null) {
       softly.assertThat(with.rows()).as(what).isEqualTo(intended.rows);

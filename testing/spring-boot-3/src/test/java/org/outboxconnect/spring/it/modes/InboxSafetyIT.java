@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.outboxconnect.spring.it.modes.ListenerModesIT.set;
 
+import io.r2dbc.spi.ConnectionFactories;
+import io.r2dbc.spi.ConnectionFactory;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -27,9 +29,13 @@ import org.springframework.context.Lifecycle;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.DependsOn;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Primary;
 import org.springframework.context.annotation.Scope;
 import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.kafka.annotation.EnableKafka;
 import org.springframework.kafka.annotation.KafkaListener;
@@ -98,26 +104,59 @@ class InboxSafetyIT {
     }
   }
 
+  static class R2dbc {
+    @Bean
+    ConnectionFactory connections() {
+      return ConnectionFactories.get("r2dbc:postgresql://unused@127.0.0.1:1/unused");
+    }
+
+    /** Boot creates no data source beside a connection factory. */
+    @Bean
+    DataSource dataSource(Environment properties) {
+      return new DriverManagerDataSource(
+          properties.getRequiredProperty("spring.datasource.url"),
+          properties.getRequiredProperty("spring.datasource.username"),
+          properties.getRequiredProperty("spring.datasource.password"));
+    }
+
+    @Bean
+    @Primary
+    JdbcTransactionManager transactionManager(DataSource source) {
+      return new JdbcTransactionManager(source);
+    }
+  }
+
+  @Import({R2dbc.class, Declared.class})
+  static class IdempotentBesideR2dbc {}
+
+  @Import({R2dbc.class, Projection.class})
+  static class ProjectionBesideR2dbc {}
+
+  @Import(R2dbc.class)
+  static class ExemptBesideR2dbc {
+    @InboxEventListener(consumer = "exempt", topics = "exempt", strict = false)
+    void on(InboxMessage message) {}
+  }
+
   @Test
-  void should_start_beside_a_child_context_and_refuse_kafka_transactions_only_if_strict(
+  void should_start_beside_a_child_context_and_refuse_kafka_transactions_by_default(
       CapturedOutput log) throws Exception {
     properties.put("spring.kafka.producer.transaction-id-prefix", "tx-");
+    assertThatThrownBy(() -> Service.start(WithChild.class, true, properties).close())
+        .hasStackTraceContaining("can send in a Kafka transaction");
+
+    properties.put("outbox.strict", false);
     try (var app = Service.start(WithChild.class, true, properties)) {
       assertThat(Servers.health(app))
           .startsWith("UP")
           .contains("unsafeListeners", "Declared.on", "outbox.kafka.topics");
       assertThat(log.getAll()).containsPattern("ERROR.*Kafka transaction");
     }
-
-    properties.put("outbox.strict", true);
-    assertThatThrownBy(() -> Service.start(WithChild.class, true, properties).close())
-        .hasStackTraceContaining("can send in a Kafka transaction");
   }
 
   @Test
   @SuppressWarnings("unchecked")
-  void should_refuse_what_is_not_proven() {
-    properties.put("outbox.strict", true);
+  void should_refuse_what_is_unsafe_and_warn_of_what_is_untested(CapturedOutput log) {
     try (Service service = new Service(Service.Empty.class, true, properties)) {
       service.add(new Listener.Named().reading(topic).inGroup("shared"), factory -> {});
       for (Mode mode :
@@ -125,9 +164,9 @@ class InboxSafetyIT {
               new Mode("has asyncAcks", Listener.Single::new, set("asyncAcks=true")),
               new Mode("no Acknowledgment parameter", Listener.Single::new, set("ackMode=MANUAL")),
               new Mode(
-                  "property batchRecoverAfterRollback",
-                  Listener.Batch::new,
-                  set("batchRecoverAfterRollback=true")),
+                  "add an Acknowledgment parameter; if it is applied and its redelivery must be skipped, use @Idempotent(strict = false)",
+                  Listener.NeverAcknowledging::new,
+                  set("ackMode=MANUAL")),
               new Mode("can seek", Listener.Seeking::new, factory -> {}),
               new Mode("shares its group or inbox name", Listener.Named::new, factory -> {}),
               new Mode(
@@ -149,6 +188,9 @@ class InboxSafetyIT {
             .hasStackTraceContaining(mode.name());
       }
 
+      service.add(new Listener.Batch().reading(topic), set("batchRecoverAfterRollback=true"));
+      assertThat(log.getAll()).containsPattern("WARN.*property batchRecoverAfterRollback");
+
       try (var child = new AnnotationConfigApplicationContext()) {
         child.setParent(service.context);
         child.register(InChild.class);
@@ -166,7 +208,7 @@ class InboxSafetyIT {
   }
 
   @Test
-  void should_report_manual_acknowledgments_without_the_delete_privilege() throws Exception {
+  void should_refuse_manual_acknowledgments_without_the_delete_privilege() {
     String role = "r" + UUID.randomUUID().toString().replace("-", "");
     try (Service owner = new Service(Service.Empty.class, true, properties)) {
       owner.jdbc.execute(
@@ -176,18 +218,28 @@ class InboxSafetyIT {
     properties.put("spring.datasource.hikari.connection-init-sql", "SET ROLE " + role);
     properties.put("outbox.migrations.enabled", false);
     try (Service service = new Service(Service.Empty.class, true, properties)) {
-      service.add(
-          new Listener.Manual((self, value, acknowledgment) -> {}).reading(topic),
-          set("ackMode=MANUAL"));
+      Listener listener = new Listener.Manual((self, value, acknowledgment) -> {}).reading(topic);
 
-      assertThat(Servers.health(service.context)).contains("GRANT DELETE ON inbox");
+      assertThatThrownBy(() -> service.add(listener, set("ackMode=MANUAL")))
+          .hasStackTraceContaining("GRANT DELETE ON inbox");
     }
+  }
+
+  @Test
+  void should_refuse_a_blocking_listener_beside_r2dbc_unless_it_is_exempt(CapturedOutput log) {
+    for (Class<?> listener : List.of(IdempotentBesideR2dbc.class, ProjectionBesideR2dbc.class)) {
+      assertThatThrownBy(() -> Service.start(listener, true, properties).close())
+          .hasStackTraceContaining("also has a ConnectionFactory");
+    }
+
+    properties.put("outbox.listener.auto-startup", false);
+    Service.start(ExemptBesideR2dbc.class, true, properties).close();
+    assertThat(log.getAll()).contains("Exempt listener: Consumer [exempt] records its events");
   }
 
   @Test
   void should_keep_the_rows_of_a_pattern_that_shares_its_group(CapturedOutput log)
       throws Exception {
-    properties.put("outbox.strict", true);
     String forever = "kept." + topic;
     Servers.broker().createTopic(forever, 1, Map.of("retention.ms", "-1"));
     try (Service service = new Service(Service.Empty.class, true, properties)) {

@@ -44,7 +44,7 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Runs each accepted mode of a container without the starter, and with {@code outbox.strict}. */
+/** Runs each accepted mode of a container without the starter, and with its default settings. */
 @Tag("extended")
 class ListenerModesIT {
   private static final List<String> VALUES = List.of("a", "x", "b", "c");
@@ -69,7 +69,6 @@ class ListenerModesIT {
   static void start() {
     SCHEDULER.initialize();
     Map<String, Object> properties = Servers.newDatabase().properties();
-    properties.put("outbox.strict", true);
     plain = new Service(Service.Empty.class, false, properties);
     strict = new Service(Service.Empty.class, true, properties);
     topic = Service.newTopic();
@@ -273,8 +272,9 @@ class ListenerModesIT {
   void should_keep_the_rows_of_a_method_that_takes_a_message_and_never_acknowledges() {
     String repeating = Service.newTopic();
     plain.send(repeating, List.of("a"));
-    try (Service lenient =
-        new Service(Service.Empty.class, true, Servers.newDatabase().properties())) {
+    Map<String, Object> properties = Servers.newDatabase().properties();
+    properties.put("outbox.strict", false);
+    try (Service lenient = new Service(Service.Empty.class, true, properties)) {
       Listener listener = new Listener.NeverAcknowledging().reading(repeating);
       MessageListenerContainer container = lenient.add(listener, set("ackMode=MANUAL"));
       await()

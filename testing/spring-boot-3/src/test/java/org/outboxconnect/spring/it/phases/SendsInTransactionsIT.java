@@ -76,6 +76,7 @@ class SendsInTransactionsIT {
       Map<String, Object> properties = Servers.newDatabase().properties();
       properties.put("spring.datasource.hikari.auto-commit", false);
       properties.put("outbox.lock-aggregates", true);
+      properties.put("outbox.kafka.outside-transaction", "warn");
       POSTGRES.add(new Sender(properties, POSTGRES.size() == 1));
     }
     return POSTGRES;
@@ -83,7 +84,9 @@ class SendsInTransactionsIT {
 
   private static List<Sender> mysql() throws Exception {
     while (MYSQL.size() < 2) {
-      MYSQL.add(new Sender(Servers.newMySqlDatabase(), MYSQL.size() == 1));
+      Map<String, Object> properties = Servers.newMySqlDatabase();
+      properties.put("outbox.kafka.outside-transaction", "warn");
+      MYSQL.add(new Sender(properties, MYSQL.size() == 1));
     }
     return MYSQL;
   }
@@ -96,6 +99,15 @@ class SendsInTransactionsIT {
   @Test
   void should_send_in_every_phase_on_postgresql_without_auto_commit() {
     comparePhases(postgres().get(0), postgres().get(1));
+  }
+
+  /** Without {@code lock-aggregates}, a send in a JPA transaction waits for the last flush. */
+  @Test
+  void should_send_in_every_phase_on_postgresql_without_locks() {
+    try (Sender with = new Sender(Servers.newDatabase().properties(), true);
+        Sender without = new Sender(Servers.newDatabase().properties(), false)) {
+      comparePhases(without, with);
+    }
   }
 
   @Test

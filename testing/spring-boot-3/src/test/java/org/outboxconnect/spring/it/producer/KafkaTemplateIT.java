@@ -181,6 +181,7 @@ class KafkaTemplateIT {
 
   /** With one connection, a send that took a second one would time out. */
   private void exercise(Map<String, Object> properties, CapturedOutput log) {
+    properties.put("outbox.kafka.outside-transaction", "warn");
     properties.put("spring.datasource.hikari.maximum-pool-size", 1);
     properties.put("spring.datasource.hikari.connection-timeout", 10_000);
     Stream.of(topic, "direct" + topic, topic + "-dlt")

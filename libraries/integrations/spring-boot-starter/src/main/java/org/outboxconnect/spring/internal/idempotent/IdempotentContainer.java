@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.InboxSource;
 import org.outboxconnect.client.consumer.internal.KafkaSettings;
+import org.outboxconnect.client.internal.ConsumedIds;
 import org.outboxconnect.spring.internal.IdempotentConsumers;
 import org.outboxconnect.spring.internal.SpringInternals;
 import org.outboxconnect.spring.internal.inbox.KafkaRecords;
@@ -121,6 +122,19 @@ final class IdempotentContainer {
     }
     installed = ListenerAdapters.wrap(original, this);
     container.getContainerProperties().setMessageListener(installed);
+  }
+
+  /**
+   * Gives the container a {@link RetryingErrorHandler}, unless the application handles its
+   * failures. The application does that if it has set an error handler, or a transaction manager,
+   * whose rollback an error handler would prevent. Retry topics replace the handler later with
+   * their own.
+   */
+  void retryUnlessHandled(boolean logsMessages) {
+    if (container.getCommonErrorHandler() == null
+        && !UnsafeSettings.hasTransactionManager(container.getContainerProperties())) {
+      container.setCommonErrorHandler(new RetryingErrorHandler(logsMessages));
+    }
   }
 
   /**
@@ -250,6 +264,7 @@ final class IdempotentContainer {
   /** Calls the listener as the container would, but without its error handler. */
   @SuppressWarnings("unchecked")
   void deliver(ConsumerRecord<Object, Object> record) {
+    ConsumedIds.set(List.of(record));
     KafkaUtils.setConsumerGroupId(container.getGroupId());
     try {
       if (isBatch) {

@@ -256,6 +256,7 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
           new IdempotentContainer(
               container, main == null ? bind(container.getGroupId()) : main.bindings, main);
       hooked.install();
+      hooked.retryUnlessHandled(context.getBean(ListenerProperties.class).logExceptionMessages());
       main = main == null ? hooked : main;
       if (hasStarted) {
         // Check this container separately. It belongs to a lazy or prototype bean, and was created
@@ -291,11 +292,6 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
         .flatMap(each -> each.readers().stream())
         .distinct()
         .toList();
-  }
-
-  @Override
-  public List<String> unsafe() {
-    return checks.reported();
   }
 
   /**

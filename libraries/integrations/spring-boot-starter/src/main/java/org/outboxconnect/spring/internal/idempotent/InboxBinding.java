@@ -25,7 +25,6 @@ import org.outboxconnect.contract.internal.HeaderNames;
 import org.outboxconnect.spring.internal.ConsumerStates;
 import org.outboxconnect.spring.internal.DataSources;
 import org.outboxconnect.spring.internal.OutboxProperties;
-import org.outboxconnect.spring.internal.ReactiveWork;
 import org.outboxconnect.spring.internal.inbox.ListenerProperties;
 import org.outboxconnect.spring.internal.migrations.Migrations;
 import org.outboxconnect.spring.internal.publish.JdbcInbox;
@@ -78,7 +77,6 @@ record InboxBinding(
       throw method.refusal(
           "has no group, which is its name in the inbox. [Hint: set groupId, or consumer on @Idempotent]");
     }
-    ReactiveWork.warnIfPossible(consumer, context);
     TransactionInbox inbox = inbox(method, consumer, context);
     ListenerProperties properties = context.getBean(ListenerProperties.class);
     return new InboxBinding(
@@ -95,7 +93,7 @@ record InboxBinding(
             inbox,
             method.manager(context),
             properties.autoStartup(),
-            context.getBean(OutboxProperties.class).isStrict()));
+            context.getBean(OutboxProperties.class)));
   }
 
   private static TransactionInbox inbox(

@@ -4,12 +4,10 @@ import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.stream.Stream;
-import org.apache.commons.logging.LogFactory;
 import org.outboxconnect.spring.Idempotent;
 import org.outboxconnect.spring.internal.ConsumerStates;
-import org.outboxconnect.spring.internal.OutboxProperties;
+import org.outboxconnect.spring.internal.UnsafeListeners;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.kafka.annotation.KafkaListenerAnnotationBeanPostProcessor;
@@ -17,14 +15,11 @@ import org.springframework.util.ReflectionUtils;
 
 /**
  * Reports {@link Idempotent} listeners that are unsafe, for example because their settings can
- * cause a record to be skipped before it has been applied. This class normally logs each problem.
- * With {@code outbox.strict}, it throws an exception instead. A listener whose annotation has
- * {@code strict = false} only causes a warning. Thread-safe.
+ * cause a record to be skipped before it has been applied. {@link UnsafeListeners} decides whether
+ * such a problem fails the start. Thread-safe.
  */
 final class ListenerChecks {
   private final ListableBeanFactory beans;
-  private final Set<String> exempt = new CopyOnWriteArraySet<>();
-  private final Set<String> reported = new CopyOnWriteArraySet<>();
 
   ListenerChecks(ListableBeanFactory beans) {
     this.beans = beans;
@@ -43,18 +38,24 @@ final class ListenerChecks {
             each.main == null
                 ? SharedNames.of(each, binding, all, beans.getBean(ConsumerStates.class))
                 : List.of();
-        Stream.concat(UnsafeSettings.of(each, binding, beans).stream(), shared.stream())
-            .map(problem -> binding.method() + " " + problem)
-            .forEach(binding.method().annotation.strict() ? problems::add : this::logExempt);
+        List<String> own =
+            Stream.concat(UnsafeSettings.of(each, binding, beans).stream(), shared.stream())
+                .map(problem -> binding.method() + " " + problem)
+                .toList();
+        if (binding.method().annotation.strict()) {
+          problems.addAll(own);
+        } else {
+          unsafe().report(own, false);
+        }
+        UnsafeSettings.untested(each)
+            .forEach(setting -> unsafe().warn(binding.method() + " " + setting));
       }
     }
     report(problems);
   }
 
-  private void logExempt(String problem) {
-    if (exempt.add(problem)) {
-      LogFactory.getLog(ListenerChecks.class).warn("Exempt listener: " + problem);
-    }
+  private UnsafeListeners unsafe() {
+    return beans.getBean(UnsafeListeners.class);
   }
 
   /**
@@ -92,18 +93,8 @@ final class ListenerChecks {
   }
 
   void report(Collection<String> problems) {
-    if (!problems.isEmpty() && beans.getBean(OutboxProperties.class).isStrict()) {
-      throw new IllegalStateException(
-          "outbox.strict refuses unsafe listeners:\n" + String.join("\n", problems));
+    if (!problems.isEmpty()) {
+      unsafe().report(problems);
     }
-    for (String problem : problems) {
-      if (reported.add(problem)) {
-        LogFactory.getLog(ListenerChecks.class).error("Unsafe listener: " + problem);
-      }
-    }
-  }
-
-  List<String> reported() {
-    return List.copyOf(reported);
   }
 }

@@ -12,6 +12,7 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.spring.internal.DataSources;
+import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.spring.internal.publish.JdbcInbox;
 import org.outboxconnect.spring.internal.publish.TransactionInbox;
 import org.springframework.core.MethodParameter;
@@ -72,16 +73,16 @@ final class ManualAcks {
   private final TransactionTemplate ownTransaction;
   private final boolean takesAcknowledgment;
 
-  /**
-   * Whether the inbox rows of unacknowledged records are removed. They are removed if the method
-   * has an {@code Acknowledgment} parameter.
-   *
-   * <p>A method can also get the acknowledgment from a parameter with the message headers. But such
-   * a method may take the headers for another purpose, never acknowledge, and rely on the inbox
-   * rows to skip redelivered records. Its rows are therefore removed only with {@code
-   * outbox.strict=true}.
-   */
-  private final boolean removesRows;
+  /** What happens to the inbox row of a record that the method has not acknowledged. */
+  private enum Unacknowledged {
+    REMOVE_ROW,
+    KEEP_ROW,
+    /** The application has to choose, so the start fails. */
+    UNDECIDED
+  }
+
+  private final Unacknowledged unacknowledged;
+  private final boolean isStrict;
 
   private volatile boolean isDenied;
   private final AtomicBoolean hasWarned = new AtomicBoolean();
@@ -91,7 +92,7 @@ final class ManualAcks {
       TransactionInbox inbox,
       TransactionManager manager,
       boolean checksPrivilege,
-      boolean isStrict) {
+      OutboxProperties properties) {
     this.method = method;
     this.inbox = inbox;
     this.ownTransaction = new TransactionTemplate((PlatformTransactionManager) manager);
@@ -105,13 +106,27 @@ final class ManualAcks {
             .anyMatch(Acknowledgment.class::isAssignableFrom);
     this.takesAcknowledgment =
         hasParameter || parameters.stream().anyMatch(ManualAcks::carriesHeaders);
-    this.removesRows = hasParameter || (takesAcknowledgment && isStrict);
+    this.isStrict = properties.isStrict() && method.annotation.strict();
+    this.unacknowledged = hasParameter ? Unacknowledged.REMOVE_ROW : withoutParameter(properties);
     this.isDenied =
-        removesRows
+        unacknowledged == Unacknowledged.REMOVE_ROW
             && checksPrivilege
             && inbox instanceof JdbcInbox table
             && DataSources.router(table.dataSource()).isEmpty()
             && table.deniesRemoval();
+  }
+
+  /**
+   * Decides for a method that has no {@code Acknowledgment} parameter. Such a method can get the
+   * acknowledgment from the message headers. But it may also take the headers for another purpose,
+   * never acknowledge, and rely on the inbox rows to skip redelivered records. Only the application
+   * knows which is meant.
+   */
+  private Unacknowledged withoutParameter(OutboxProperties properties) {
+    if (takesAcknowledgment && properties.isStrict() && properties.namesStrict()) {
+      return Unacknowledged.REMOVE_ROW;
+    }
+    return isStrict ? Unacknowledged.UNDECIDED : Unacknowledged.KEEP_ROW;
   }
 
   /**
@@ -134,6 +149,9 @@ final class ManualAcks {
     if (!takesAcknowledgment) {
       return Optional.of(
           "has a manual ack mode but no Acknowledgment parameter or Message, so a record that it leaves unacknowledged is skipped when it is redelivered. [Hint: add such a parameter, or use ack mode BATCH or RECORD]");
+    } else if (unacknowledged == Unacknowledged.UNDECIDED) {
+      return Optional.of(
+          "has a manual ack mode and takes the message headers, but has no Acknowledgment parameter, so it is unclear what a record means that it leaves unacknowledged. [Hint: if such a record has failed and must be applied again, add an Acknowledgment parameter; if it is applied and its redelivery must be skipped, use @Idempotent(strict = false)]");
     }
     return isDenied
         ? Optional.of(
@@ -151,11 +169,11 @@ final class ManualAcks {
     int acknowledged = delivery.acknowledged();
     if (acknowledged >= ids.size() || obstacle().isPresent()) {
       return;
-    } else if (!removesRows) {
+    } else if (unacknowledged == Unacknowledged.KEEP_ROW) {
       if (!mayAcknowledgeInCallback() && !hasWarned.getAndSet(true)) {
         LOG.warn(
             method
-                + " has returned without acknowledging a record, which keeps its inbox row and is skipped when it is redelivered. This is logged once. [Hint: to have it applied again, add an Acknowledgment parameter or set outbox.strict=true]");
+                + " has returned without acknowledging a record, which keeps its inbox row and is skipped when it is redelivered. This is logged once. [Hint: to have it applied again, add an Acknowledgment parameter]");
       }
       return;
     }
@@ -261,14 +279,14 @@ final class ManualAcks {
    *
    * <p>The DELETE privilege is normally checked at startup, but that is not possible for a tenant's
    * database behind a routing data source. So if the database denies the DELETE here, this method
-   * remembers the denial and throws. When the record is then retried, no removal is attempted, so
-   * the record keeps its inbox row.
+   * throws, and the record fails. Only for a listener that is not strict, it also remembers the
+   * denial. When the record is then retried, no removal is attempted, so it keeps its inbox row.
    */
   private boolean remove(List<UUID> ids) {
     try {
       return inbox.remove(ids);
     } catch (DataAccessException e) {
-      if (e.getCause() instanceof SQLException cause && JdbcInbox.isRefusal(cause)) {
+      if (!isStrict && e.getCause() instanceof SQLException cause && JdbcInbox.isRefusal(cause)) {
         isDenied = true;
         LOG.error("Unsafe listener: " + method + " " + obstacle().orElseThrow());
       }

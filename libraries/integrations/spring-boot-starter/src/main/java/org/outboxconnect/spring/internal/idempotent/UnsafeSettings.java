@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.Consumer;
+import org.outboxconnect.spring.internal.ReactiveWork;
 import org.outboxconnect.spring.internal.Singletons;
 import org.outboxconnect.spring.internal.SpringInternals;
 import org.springframework.beans.BeanWrapper;
@@ -30,8 +31,8 @@ import org.springframework.transaction.interceptor.TransactionInterceptor;
  * never be completed.
  *
  * <p>This class lists the container properties and listener adapters that the integration tests
- * {@code ListenerModesIT} and {@code IdempotentIT} cover. It reports the use of any other property
- * or adapter, including those that a later version of Spring Kafka adds.
+ * {@code ListenerModesIT} and {@code IdempotentIT} cover. Any other adapter counts as unsafe. Any
+ * other property is only untested, unless it is known to be unsafe.
  */
 final class UnsafeSettings {
   private static final Set<String> PROVEN_PROPERTIES =
@@ -80,7 +81,9 @@ final class UnsafeSettings {
   static List<String> of(
       IdempotentContainer hooked, InboxBinding binding, ListableBeanFactory beans) {
     ContainerProperties properties = hooked.container.getContainerProperties();
-    List<String> problems = new ArrayList<>(ofProperties(properties));
+    List<String> problems = new ArrayList<>();
+    unproven(properties).filter(REASONS::containsKey).map(REASONS::get).forEach(problems::add);
+    ReactiveWork.problem(beans).ifPresent(problems::add);
     problems.addAll(ofAdapters(hooked));
     if (hooked.hasManualAcks()) {
       binding.manualAcks().obstacle().ifPresent(problems::add);
@@ -102,7 +105,25 @@ final class UnsafeSettings {
     return problems;
   }
 
-  private static List<String> ofProperties(ContainerProperties properties) {
+  /**
+   * Returns a message without a subject for each setting that is not known to be safe or unsafe.
+   */
+  static List<String> untested(IdempotentContainer hooked) {
+    return unproven(hooked.container.getContainerProperties())
+        .filter(name -> !REASONS.containsKey(name))
+        .map(
+            "has the container property %s, which is not tested with an inbox. [Hint: leave it at its default]"
+                ::formatted)
+        .toList();
+  }
+
+  static boolean hasTransactionManager(ContainerProperties properties) {
+    return unproven(properties)
+        .anyMatch(Set.of("kafkaAwareTransactionManager", "transactionManager")::contains);
+  }
+
+  /** Returns the names of the properties that differ from their defaults and are not proven. */
+  private static Stream<String> unproven(ContainerProperties properties) {
     BeanWrapper actual = new BeanWrapperImpl(properties);
     BeanWrapper defaults = new BeanWrapperImpl(new ContainerProperties("any"));
     return Stream.of(actual.getPropertyDescriptors())
@@ -114,14 +135,8 @@ final class UnsafeSettings {
                     && !PROVEN_PROPERTIES.contains(name))
         .filter(
             name ->
-                !Objects.deepEquals(actual.getPropertyValue(name), defaults.getPropertyValue(name)))
-        .map(
-            name ->
-                REASONS.getOrDefault(
-                    name,
-                    "has the container property %s, which is not tested with an inbox. [Hint: leave it at its default]"
-                        .formatted(name)))
-        .toList();
+                !Objects.deepEquals(
+                    actual.getPropertyValue(name), defaults.getPropertyValue(name)));
   }
 
   private static List<String> ofAdapters(IdempotentContainer hooked) {

@@ -31,6 +31,7 @@ import org.outboxconnect.spring.InboxDeadLetters;
 import org.outboxconnect.spring.internal.ConsumerStates;
 import org.outboxconnect.spring.internal.CurrentMessages;
 import org.outboxconnect.spring.internal.ReactiveWork;
+import org.outboxconnect.spring.internal.UnsafeListeners;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.ApplicationContext;
 
@@ -72,7 +73,7 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
 
   /** Adds a consumer, which the caller starts and stops. */
   synchronized ManagedConsumer register(Subscription subscription, int concurrency) {
-    ReactiveWork.warnIfPossible(subscription.name(), application);
+    requireSafe(subscription);
     contexts.prepare(subscription.dispatch());
     List<Subscription> namesakes = named(subscription.name());
     for (Subscription other : namesakes) {
@@ -92,6 +93,23 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
                     .toList());
     consumers.add(consumer);
     return consumer;
+  }
+
+  /** Reports the ways in which a listener's writes could commit separately from its inbox row. */
+  private void requireSafe(Subscription subscription) {
+    Dispatch dispatch = subscription.dispatch();
+    List<String> problems =
+        Stream.concat(
+                ReactiveWork.problem(application).stream(),
+                dispatch.transactions().stream()
+                    .map(ListenerTransaction::manager)
+                    .filter(springTransactions::commitsSeparately)
+                    .map(
+                        "selects transaction manager [%s], which has no DataSource. That transaction commits separately from the inbox, so a retry repeats its effects. [Hint: use the manager of an SQL database, and send to Kafka through the outbox; for MongoDB, use @Idempotent]"
+                            ::formatted))
+            .map(problem -> "Consumer [%s] %s".formatted(subscription.name(), problem))
+            .toList();
+    application.getBean(UnsafeListeners.class).report(problems, dispatch.isStrict());
   }
 
   private ConsumerThread thread(Subscription subscription, String client) {

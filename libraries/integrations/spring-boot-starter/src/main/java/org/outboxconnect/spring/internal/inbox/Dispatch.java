@@ -27,6 +27,11 @@ interface Dispatch extends MessageHandler {
     return false;
   }
 
+  /** Whether {@code outbox.strict} applies to any of the listeners. */
+  default boolean isStrict() {
+    return true;
+  }
+
   /** Returns the transaction attributes that the listeners request with {@code @Transactional}. */
   Set<ListenerTransaction> transactions();
 

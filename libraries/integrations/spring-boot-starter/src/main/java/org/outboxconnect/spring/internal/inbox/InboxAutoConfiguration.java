@@ -14,6 +14,7 @@ import org.outboxconnect.micrometer.InboxMetrics;
 import org.outboxconnect.spring.internal.HousekeepingTask;
 import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.spring.internal.PayloadStoreProperties;
+import org.outboxconnect.spring.internal.UnsafeListeners;
 import org.outboxconnect.spring.internal.migrations.PrivateDatabase;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -38,6 +39,11 @@ import org.springframework.kafka.config.KafkaListenerContainerFactory;
   PayloadStoreProperties.class
 })
 public class InboxAutoConfiguration {
+
+  @Bean
+  UnsafeListeners outboxUnsafeListeners(OutboxProperties properties) {
+    return new UnsafeListeners(properties);
+  }
 
   @Bean
   SpringTransactionRunner inboxTransactionRunner(BeanFactory beans) {

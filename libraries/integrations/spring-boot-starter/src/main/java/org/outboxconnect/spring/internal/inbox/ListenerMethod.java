@@ -38,6 +38,7 @@ final class ListenerMethod {
   private final FailureRules failureRules;
   private final ListenerTransaction transaction;
   private final boolean takesTombstones;
+  private final boolean isStrict;
 
   /** Turns the payload of a message that is not a tombstone into an event. */
   interface Reader {
@@ -79,6 +80,11 @@ final class ListenerMethod {
             this::invalid);
     topics = routes.topics();
     failureRules = FailureRules.of(annotation, this::invalid);
+    isStrict = annotation.strict();
+  }
+
+  boolean isStrict() {
+    return isStrict;
   }
 
   private void checkMethod() {

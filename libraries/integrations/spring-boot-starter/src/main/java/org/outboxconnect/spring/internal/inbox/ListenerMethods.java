@@ -55,6 +55,11 @@ record ListenerMethods(List<ListenerMethod> methods) implements Dispatch {
   }
 
   @Override
+  public boolean isStrict() {
+    return methods.stream().anyMatch(ListenerMethod::isStrict);
+  }
+
+  @Override
   public Set<ListenerTransaction> transactions() {
     return methods.stream().map(ListenerMethod::transaction).collect(Collectors.toSet());
   }

@@ -6,12 +6,10 @@ import java.sql.Connection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.TransactionRunner;
@@ -87,25 +85,28 @@ final class SpringTransactionRunner implements TransactionRunner {
   }
 
   private Target lookUp(String qualifier) {
+    PlatformTransactionManager manager = managerOf(qualifier);
+    return DataSources.of(manager)
+        .filter(source -> !manager.equals(primary.get().manager))
+        .map(source -> new Target(manager, source))
+        .orElseGet(primary);
+  }
+
+  private PlatformTransactionManager managerOf(String qualifier) {
     String name =
         beans instanceof ConfigurableBeanFactory factory
             ? requireNonNull(factory.resolveEmbeddedValue(qualifier))
             : qualifier;
-    PlatformTransactionManager manager =
-        BeanFactoryAnnotationUtils.qualifiedBeanOfType(
-            beans, PlatformTransactionManager.class, name);
-    if (manager.equals(primary.get().manager)) {
-      return primary.get();
-    }
-    Optional<DataSource> source = DataSources.of(manager);
-    if (source.isPresent()) {
-      return new Target(manager, source.get());
-    }
-    LogFactory.getLog(getClass())
-        .warn(
-            "An inbox listener selects transaction manager [%s], which has no DataSource. That transaction commits separately from the inbox, so a retry repeats its effects"
-                .formatted(name));
-    return primary.get();
+    return BeanFactoryAnnotationUtils.qualifiedBeanOfType(
+        beans, PlatformTransactionManager.class, name);
+  }
+
+  /**
+   * Whether a listener that names this manager has a second transaction beside that of its inbox
+   * row. That is the case if the manager has no data source.
+   */
+  boolean commitsSeparately(String qualifier) {
+    return !qualifier.isEmpty() && !resolve(qualifier).manager.equals(managerOf(qualifier));
   }
 
   /** Whether two listeners can share a transaction. */

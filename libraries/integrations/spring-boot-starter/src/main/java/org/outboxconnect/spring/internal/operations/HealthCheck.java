@@ -12,8 +12,8 @@ import org.outboxconnect.monitor.verdict.StatusRules;
 import org.outboxconnect.relay.RelayHealth;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.spring.internal.ConsumerStates;
-import org.outboxconnect.spring.internal.IdempotentConsumers;
 import org.outboxconnect.spring.internal.OutboxProperties;
+import org.outboxconnect.spring.internal.UnsafeListeners;
 import org.outboxconnect.spring.internal.relay.ManagedRelay;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.StoreAdminException;
@@ -54,10 +54,9 @@ final class HealthCheck {
     if (states != null) {
       states.delays().forEach((name, delay) -> details.put("consumer " + name + " problem", delay));
     }
-    IdempotentConsumers idempotent =
-        beans.getBeanProvider(IdempotentConsumers.class).getIfAvailable();
-    if (idempotent != null && !idempotent.unsafe().isEmpty()) {
-      details.put("unsafeListeners", idempotent.unsafe());
+    UnsafeListeners unsafe = beans.getBeanProvider(UnsafeListeners.class).getIfAvailable();
+    if (unsafe != null && !unsafe.tolerated().isEmpty()) {
+      details.put("unsafeListeners", unsafe.tolerated());
     }
     boolean usable = !properties.getMigrations().isOutbox() || describeOutbox(details);
     ManagedRelay embedded = beans.getBeanProvider(ManagedRelay.class).getIfAvailable();

@@ -53,6 +53,11 @@ final class OutboxTopics {
     return all;
   }
 
+  /** Whether {@code outbox.kafka.keep-event-id} is set. */
+  boolean choosesEventIds() {
+    return producerSettings.containsKey(OutboxProducer.KEEP_EVENT_ID_CONFIG);
+  }
+
   boolean isEmpty() {
     return listed.entries().isEmpty();
   }

@@ -7,6 +7,7 @@ import org.springframework.cloud.stream.binder.kafka.config.ClientFactoryCustomi
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.util.ObjectUtils;
 
@@ -52,6 +53,11 @@ public final class ProducerAutoConfiguration {
         @Override
         public void configure(ProducerFactory<?, ?> factory) {
           hooks.hook(factory, "a binding's factory@" + ObjectUtils.getIdentityHexString(factory));
+        }
+
+        @Override
+        public void configure(ConsumerFactory<?, ?> factory) {
+          hooks.hookConsumers(factory);
         }
       };
     }

@@ -84,6 +84,7 @@ public final class ProducerHooks implements BeanPostProcessor {
 
   private void hookAll(Object bean, String name) {
     hookEach(bean, name, name);
+    hookConsumers(bean);
     if (!topics.isEmpty()) {
       ReflectionUtils.doWithFields(
           bean.getClass(),
@@ -98,6 +99,13 @@ public final class ProducerHooks implements BeanPostProcessor {
             }
           },
           field -> KafkaOperations.class.isAssignableFrom(field.getType()));
+    }
+  }
+
+  /** Adds {@link ConsumerHooks} to a bean, unless no send needs to know what is being consumed. */
+  void hookConsumers(Object bean) {
+    if (!topics.isEmpty() && !topics.choosesEventIds()) {
+      ConsumerHooks.hook(bean);
     }
   }
 

@@ -75,8 +75,7 @@ public record JdbcInbox(DataSource dataSource, Inbox inbox) implements Transacti
   /**
    * Tests the inbox with an insert that is rolled back, and throws if the table or a privilege is
    * missing. Without this test, such a problem would make an {@code @Idempotent} listener fail for
-   * every Kafka record, and Spring Kafka's default error handler would drop each of those records.
-   * This method does not throw if the database is unavailable.
+   * every Kafka record. This method does not throw if the database is unavailable.
    */
   public void requireUsable() {
     refusalOf(connection -> inbox.record(connection, UUID.randomUUID()))

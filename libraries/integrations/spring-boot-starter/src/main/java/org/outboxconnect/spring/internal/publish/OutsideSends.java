@@ -12,13 +12,13 @@ import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Reports Kafka sends that go through the outbox, but may not have the effect that the application
- * expects. Thread-safe.
+ * Refuses or reports Kafka sends that go through the outbox, but may not have the effect that the
+ * application expects. Thread-safe.
  *
- * <p>The main case is a send outside a transaction. Its record is stored in the outbox in a
- * separate transaction, so the record and the application's data do not commit together. That is
- * still a dual write. This class also reports a send in a transaction that cannot commit, and a
- * send whose record can arrive out of order.
+ * <p>The main case is a send outside a transaction. Its record and the application's data do not
+ * commit together, which is still a dual write. Such a send is refused if that cannot go unnoticed,
+ * and otherwise its record is stored in a separate transaction. This class also reports a send in a
+ * transaction that cannot commit, and a send whose record can arrive out of order.
  */
 final class OutsideSends {
   private static final Log LOG = LogFactory.getLog(OutsideSends.class);
@@ -34,8 +34,8 @@ final class OutsideSends {
   }
 
   /**
-   * Counts a send outside a transaction, and logs its call site once. If {@code
-   * outbox.kafka.outside-transaction} is {@code fail}, this method throws instead of logging.
+   * Counts a send outside a transaction, and then throws or logs its call site once, as {@code
+   * outbox.kafka.outside-transaction} says.
    */
   void admit(String topic) {
     counter.accept(topic);
@@ -43,6 +43,12 @@ final class OutsideSends {
     if (policy == OutsideTransaction.FAIL) {
       throw new IllegalTransactionStateException(
           describe(site, topic, "and outbox.kafka.outside-transaction is fail"));
+    } else if (policy == OutsideTransaction.AUTO && isSafeToRefuse()) {
+      throw new IllegalTransactionStateException(
+          describe(
+              site,
+              topic,
+              "so the record would not commit together with any change. If that is intended, set outbox.kafka.outside-transaction=warn"));
     } else if (logged.size() < MAX_CALL_SITES && logged.add(site)) {
       LOG.warn(
           describe(
@@ -50,6 +56,17 @@ final class OutsideSends {
               topic,
               "so the record is stored separately from any change. This call site is logged once"));
     }
+  }
+
+  /**
+   * Whether refusing the send makes the application's caller see a failure. A request is never
+   * refused, because no transaction could hold it. Neither is a send that follows a commit or
+   * rollback, because the refusal could not undo that outcome.
+   */
+  private static boolean isSafeToRefuse() {
+    return TransactionTracker.all().allMatch(Tracked::isOpen)
+        && !Requests.isSending()
+        && SendCaller.getsException();
   }
 
   /**
