@@ -7,8 +7,8 @@ import org.junit.jupiter.api.Test;
 /** Keeps {@code .ci/run} within its time. The gate fails if it has a job that the file lacks. */
 class GateTest {
 
-  /** On two cores, the queue runs about 145 job seconds in a minute, and has 13 minutes. */
-  private static final int MAX_JOB_SECONDS = 1_900;
+  /** On two cores, the queue runs about 145 job seconds in a minute, and has 15 minutes. */
+  private static final int MAX_JOB_SECONDS = 2_200;
 
   @Test
   void should_keep_the_jobs_of_the_gate_within_its_budget() {
