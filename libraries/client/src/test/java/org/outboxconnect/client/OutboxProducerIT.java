@@ -22,6 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.outboxconnect.client.internal.ConsumedIds;
 import org.outboxconnect.schema.SchemaScripts;
 
 @Tag("ci")
@@ -149,6 +150,7 @@ class OutboxProducerIT {
     ProducerRecord<Long, String> record = new ProducerRecord<>("orders", "x");
     List.of("id", "eventId", "outboxReplayId", "outboxReplayFor", "eventType")
         .forEach(name -> record.headers().add(name, "old".getBytes(UTF_8)));
+    ConsumedIds.set(Map.of("eventId", "old"));
     try (Connection connection = database.begin()) {
       producerOn(connection).send(record).get();
       connection.commit();
