@@ -1,90 +1,112 @@
 package org.outboxconnect.spring.internal;
 
-import java.util.HashSet;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
-import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
-import org.springframework.beans.factory.SmartInitializingSingleton;
-import org.springframework.boot.context.properties.BoundConfigurationProperties;
-import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyState;
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
-import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.Environment;
 import org.springframework.core.env.PropertySource;
 
 /**
- * Logs the {@code outbox.*} properties that nothing binds, which are usually typing errors. An
- * unknown property does not make the startup fail, because the application's own code may read it.
+ * Fails the start if an {@code outbox.*} property is a near miss of one of the starter's keys. The
+ * check runs before any bean is created, so no migration has changed the database yet.
+ *
+ * <p>Any other unknown property is only logged, because the application's own code may read it.
  */
-public final class UnknownProperties implements SmartInitializingSingleton {
+public final class UnknownProperties implements BeanFactoryPostProcessor {
 
-  private static final Log LOG = LogFactory.getLog(UnknownProperties.class);
   private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("outbox");
   private static final Pattern OWN_GROUP =
       Pattern.compile(
           "outbox(listener|housekeeping|migrations|payloadstore|inbox|relay|kafkatopic|kafkaoutside).*");
 
-  private final ConfigurableApplicationContext context;
+  private final Environment environment;
 
-  /** Creates the check, which reads the properties only after all singletons have been created. */
-  public UnknownProperties(ConfigurableApplicationContext context) {
-    this.context = context;
+  /** Creates the check for the properties of an environment. */
+  public UnknownProperties(Environment environment) {
+    this.environment = environment;
   }
 
   @Override
-  public void afterSingletonsInstantiated() {
-    AmbiguousFlags.warn(context.getEnvironment());
-    // Instantiate the starter's @ConfigurationProperties beans. With lazy initialization, their
-    // properties may not be bound yet, and would then be reported as unknown.
-    for (String name : context.getBeanNamesForAnnotation(ConfigurationProperties.class)) {
-      if (name.startsWith("outbox")) {
-        context.getBean(name);
-      }
-    }
-    BoundConfigurationProperties bound = BoundConfigurationProperties.get(context);
-    if (bound == null) {
-      return;
-    }
-    Set<String> known = new HashSet<>();
-    bound.getAll().keySet().forEach(name -> known.add(letters(name)));
+  public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
+    PropertyKeys keys = new PropertyKeys(beans);
+    List<ConfigurationPropertySource> seen = new ArrayList<>();
     Set<String> unknown = new TreeSet<>();
-    for (ConfigurationPropertySource source :
-        ConfigurationPropertySources.get(context.getEnvironment())) {
-      // Among environment variables and system properties, report only names that begin like the
-      // starter's own properties, as listed in OWN_GROUP. Other names, such as OUTBOX_DB_PASSWORD,
-      // may be for other programs.
-      boolean isEnvironment =
-          source.getUnderlyingSource() instanceof PropertySource<?> raw
-              && raw.getName().startsWith("system");
-      if (source instanceof IterableConfigurationPropertySource names) {
-        names.stream()
-            .filter(name -> PREFIX.isAncestorOf(name) && !known.contains(letters(name)))
-            // Ignore a property with an empty value. Spring Boot does not record it as bound, so
-            // it would look unknown even if its name is correct.
-            .filter(name -> !isEmpty(names, name))
-            .filter(name -> !isEnvironment || OWN_GROUP.matcher(letters(name)).matches())
-            .forEach(name -> unknown.add(name.toString()));
+    for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
+      seen.add(source);
+      for (ConfigurationPropertyName name : undeclared(source, keys)) {
+        Optional<ConfigurationPropertyName> meant = keys.meantBy(name);
+        meant.ifPresent(key -> requireSet(key, name, seen));
+        if (meant.isEmpty() && !isForAnotherProgram(source, name)) {
+          unknown.add(name.toString());
+        }
       }
     }
     if (!unknown.isEmpty()) {
-      LOG.warn(
-          "The starter has no properties %s, and ignores them. [Hint: check their spelling in docs/guides/spring-boot.md and spring-boot-consuming.md]"
-              .formatted(unknown));
+      LogFactory.getLog(UnknownProperties.class)
+          .warn(
+              "The starter has no properties %s, and ignores them. [Hint: see docs/reference/spring-boot-properties.md]"
+                  .formatted(unknown));
     }
   }
 
+  private static List<ConfigurationPropertyName> undeclared(
+      ConfigurationPropertySource source, PropertyKeys keys) {
+    return source instanceof IterableConfigurationPropertySource names
+        ? names.stream()
+            .filter(name -> PREFIX.isAncestorOf(name) && !keys.declares(name))
+            .filter(name -> !isEmpty(source, name))
+            .toList()
+        : List.of();
+  }
+
+  /**
+   * Throws unless the right key is set in the near miss's own property source, or in one that takes
+   * precedence. In that case, renaming the near miss would change nothing. This also accepts an
+   * environment variable such as OUTBOX_TOPIC_PATTERN, which Spring maps to the right key.
+   */
+  private static void requireSet(
+      ConfigurationPropertyName key,
+      ConfigurationPropertyName nearMiss,
+      List<ConfigurationPropertySource> sources) {
+    if (sources.stream().noneMatch(source -> isSet(source, key))) {
+      throw new IllegalStateException(
+          "The starter has no property [%1$s], and would run without %2$s. [Hint: rename it to %2$s; if it is your application's own property, also set %2$s in the same place]"
+              .formatted(nearMiss, key));
+    }
+  }
+
+  private static boolean isSet(ConfigurationPropertySource source, ConfigurationPropertyName key) {
+    return source.getConfigurationProperty(key) != null
+        || source.containsDescendantOf(key) == ConfigurationPropertyState.PRESENT;
+  }
+
+  /**
+   * Whether the name is an environment variable or a system property that does not begin like the
+   * starter's properties, such as OUTBOX_DB_PASSWORD.
+   */
+  private static boolean isForAnotherProgram(
+      ConfigurationPropertySource source, ConfigurationPropertyName name) {
+    return source.getUnderlyingSource() instanceof PropertySource<?> raw
+        && raw.getName().startsWith("system")
+        && !OWN_GROUP.matcher(PropertyKeys.letters(name)).matches();
+  }
+
+  /** Whether the value is empty, as for a group without entries in YAML. */
   private static boolean isEmpty(
       ConfigurationPropertySource source, ConfigurationPropertyName name) {
     ConfigurationProperty property = source.getConfigurationProperty(name);
     return property != null && "".equals(property.getValue());
-  }
-
-  private static String letters(ConfigurationPropertyName name) {
-    return name.toString().replaceAll("[^a-z0-9]", "");
   }
 }

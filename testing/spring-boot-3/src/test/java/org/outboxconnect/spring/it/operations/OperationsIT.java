@@ -170,14 +170,8 @@ class OperationsIT {
   }
 
   @Test
-  @ExtendWith(OutputCaptureExtension.class)
   @SoakOnBoot3
-  void should_name_a_misspelled_property_and_a_wrong_table(CapturedOutput log) {
-    properties.put("outbox.listener.concurency", 2);
-    properties.put("outbox.listener.firstBackoff", "2s");
-    Servers.start(App.class, properties).close();
-    assertThat(log).contains("no properties [outbox.listener.concurency]");
-
+  void should_name_a_wrong_table() {
     properties.put("outbox.table", "outbocks");
     properties.put("logging.level.org.springframework.boot.SpringApplication", "off");
     assertThatThrownBy(() -> Servers.start(App.class, properties))

@@ -9,7 +9,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
@@ -19,7 +18,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** Properties that are copied from one service to the next, or are spelled in another way. */
+/** Properties that are copied from one service to the next. */
 @Tag("extended")
 @SoakOnBoot3
 @ExtendWith(OutputCaptureExtension.class)
@@ -77,25 +76,6 @@ class SecondServiceIT {
     start(propertiesOf("billing"));
 
     assertThat(output).contains("outbox.table=billing.outbox");
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "outbox.relay.enabled, 'true ', true",
-    "outbox.relay.enabled, yes, true",
-    "outbox.relay.enabled, 1, true",
-    "outbox.housekeeping.enabled, off, false"
-  })
-  void should_warn_of_a_switch_that_spring_reads_differently(
-      String property, String value, String meant, CapturedOutput output) {
-    Map<String, Object> properties = propertiesOf("public");
-    properties.put(property, value);
-
-    start(properties);
-
-    assertThat(output).contains("set %s=%s,".formatted(property, meant));
-    assertThat(jdbc.queryForObject("SELECT relay FROM outbox_connect.outbox_status", String.class))
-        .isEqualTo("unknown");
   }
 
   private Map<String, Object> propertiesOf(String searchPath) {

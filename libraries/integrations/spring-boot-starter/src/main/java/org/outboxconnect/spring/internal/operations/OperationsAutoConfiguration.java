@@ -11,6 +11,7 @@ import org.outboxconnect.spring.internal.HousekeepingTask;
 import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.spring.internal.SpringInternals;
 import org.outboxconnect.spring.internal.StatementHook;
+import org.outboxconnect.spring.internal.Switches;
 import org.outboxconnect.spring.internal.migrations.Migrations;
 import org.outboxconnect.spring.internal.operations.HousekeepingScheduler.Job;
 import org.outboxconnect.spring.internal.relay.ManagedRelay;
@@ -21,7 +22,6 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.Bindable;
@@ -29,6 +29,7 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
@@ -104,7 +105,7 @@ public final class OperationsAutoConfiguration {
   }
 
   @Bean
-  @ConditionalOnProperty(name = "outbox.housekeeping.enabled", matchIfMissing = true)
+  @Conditional(Switches.Housekeeping.class)
   HousekeepingScheduler outboxHousekeeping(
       DataSource dataSource,
       OutboxProperties properties,
@@ -144,7 +145,7 @@ public final class OperationsAutoConfiguration {
 
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(name = "org.springframework.boot.actuate.health.HealthIndicator")
-  @ConditionalOnProperty(name = "management.health.outbox.enabled", matchIfMissing = true)
+  @Conditional(Switches.Health.class)
   static class Boot3Health {
     @Bean
     org.springframework.boot.actuate.health.HealthIndicator outboxHealthIndicator(
@@ -161,7 +162,7 @@ public final class OperationsAutoConfiguration {
 
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(name = "org.springframework.boot.health.contributor.HealthIndicator")
-  @ConditionalOnProperty(name = "management.health.outbox.enabled", matchIfMissing = true)
+  @Conditional(Switches.Health.class)
   static class Boot4Health {
     @Bean
     org.springframework.boot.health.contributor.HealthIndicator outboxHealthIndicator(

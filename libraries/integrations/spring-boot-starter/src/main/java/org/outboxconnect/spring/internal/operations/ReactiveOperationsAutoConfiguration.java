@@ -7,6 +7,7 @@ import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.spring.internal.HousekeepingTask;
 import org.outboxconnect.spring.internal.OutboxProperties;
+import org.outboxconnect.spring.internal.Switches;
 import org.outboxconnect.spring.internal.migrations.Migrations;
 import org.outboxconnect.spring.internal.migrations.PrivateDatabase;
 import org.outboxconnect.spring.internal.relay.RelayProperties;
@@ -14,12 +15,12 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
@@ -80,7 +81,7 @@ public final class ReactiveOperationsAutoConfiguration {
   }
 
   @Bean
-  @ConditionalOnProperty(name = "outbox.housekeeping.enabled", matchIfMissing = true)
+  @Conditional(Switches.Housekeeping.class)
   @Nullable HousekeepingScheduler outboxHousekeeping(
       OutboxProperties properties,
       ObjectProvider<HousekeepingTask> others,

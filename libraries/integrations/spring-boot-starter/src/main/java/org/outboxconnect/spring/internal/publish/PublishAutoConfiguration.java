@@ -30,10 +30,10 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
-import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -144,9 +144,8 @@ public final class PublishAutoConfiguration {
   }
 
   @Bean
-  @Lazy(false)
-  UnknownProperties outboxUnknownProperties(ConfigurableApplicationContext context) {
-    return new UnknownProperties(context);
+  static UnknownProperties outboxUnknownProperties(Environment environment) {
+    return new UnknownProperties(environment);
   }
 
   static BiConsumer<String, String> onCommit(BeanFactory beans) {

@@ -12,6 +12,7 @@ import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.spring.internal.KafkaClientSettings;
 import org.outboxconnect.spring.internal.KafkaSendProperties;
 import org.outboxconnect.spring.internal.OutboxProperties;
+import org.outboxconnect.spring.internal.Switches;
 import org.outboxconnect.spring.internal.migrations.Migrations;
 import org.outboxconnect.spring.internal.migrations.PrivateDatabase;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -78,7 +79,7 @@ public final class RelayAutoConfiguration {
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
       Environment properties = context.getEnvironment();
       return RelayProperties.isEmbedded(properties)
-          && properties.getProperty("outbox.kafka.enabled", Boolean.class, true);
+          && Switches.isOn(properties, "outbox.kafka.enabled", true);
     }
   }
 

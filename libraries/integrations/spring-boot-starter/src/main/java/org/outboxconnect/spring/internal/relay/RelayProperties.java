@@ -3,6 +3,7 @@ package org.outboxconnect.spring.internal.relay;
 import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.spring.internal.Switches;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.core.env.Environment;
@@ -42,10 +43,8 @@ public record RelayProperties(
 
   /** Whether the properties switch the starter's relay on. */
   public static boolean isEmbedded(Environment environment) {
-    Boolean own = environment.getProperty("outbox.relay.embedded", Boolean.class);
-    return own == null
-        ? Boolean.parseBoolean(environment.getProperty("outbox.relay.enabled"))
-        : own;
+    boolean isEnabled = Switches.isOn(environment, "outbox.relay.enabled", false);
+    return Switches.isOn(environment, "outbox.relay.embedded", isEnabled);
   }
 
   /** Omits the values, which may contain passwords. */
