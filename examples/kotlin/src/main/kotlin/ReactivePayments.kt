@@ -1,8 +1,6 @@
 package com.example.payments
 
-import kotlinx.coroutines.NonCancellable
 import kotlinx.coroutines.reactor.awaitSingle
-import kotlinx.coroutines.withContext
 import org.outboxconnect.spring.ReactiveOutbox
 import org.springframework.r2dbc.core.DatabaseClient
 import org.springframework.r2dbc.core.await
@@ -16,11 +14,9 @@ class ReactivePayments(
     private val outbox: ReactiveOutbox,
     private val transactions: TransactionalOperator,
 ) {
-    suspend fun pay(orderId: String) = withContext(NonCancellable) {
-        transactions.executeAndAwait {
-            database.sql("INSERT INTO payment VALUES (:id)").bind("id", orderId).await()
-            outbox.publish(OrderPaid(orderId)).awaitSingle() // without this call, nothing is sent
-        }
+    suspend fun pay(orderId: String) = transactions.executeAndAwait {
+        database.sql("INSERT INTO payment VALUES (:id)").bind("id", orderId).await()
+        outbox.publish(OrderPaid(orderId)).awaitSingle() // without this call, nothing is sent
     }
 }
 // sample: end

@@ -25,15 +25,12 @@ public class ReactiveOrders {
   record OrderPlaced(@AggregateId String orderId) {}
 
   public Mono<UUID> place(String orderId) {
-    Mono<UUID> transaction =
-        database
-            .sql("INSERT INTO orders (id) VALUES (:id)")
-            .bind("id", orderId)
-            .then()
-            .then(outbox.publish(new OrderPlaced(orderId)))
-            .as(transactions::transactional);
-    // cache() keeps a cancellation away from the transaction, and defer() lets callers retry.
-    return Mono.defer(transaction::cache);
+    return database
+        .sql("INSERT INTO orders (id) VALUES (:id)")
+        .bind("id", orderId)
+        .then()
+        .then(outbox.publish(new OrderPlaced(orderId)))
+        .as(transactions::transactional);
   }
 
   // sample: end

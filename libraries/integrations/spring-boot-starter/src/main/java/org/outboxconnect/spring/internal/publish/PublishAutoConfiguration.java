@@ -214,6 +214,11 @@ public final class PublishAutoConfiguration {
   @ConditionalOnClass(name = "org.springframework.r2dbc.connection.ConnectionFactoryUtils")
   static class Reactive {
     @Bean
+    static R2dbcGuard outboxR2dbcGuard() {
+      return new R2dbcGuard();
+    }
+
+    @Bean
     @ConditionalOnMissingBean
     @ConditionalOnSingleCandidate(ConnectionFactory.class)
     ReactiveOutbox reactiveOutbox(

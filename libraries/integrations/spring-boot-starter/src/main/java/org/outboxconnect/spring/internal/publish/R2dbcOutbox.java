@@ -76,7 +76,7 @@ final class R2dbcOutbox implements ReactiveOutbox {
   @Override
   public Mono<List<UUID>> publishAll(Collection<?> events) {
     String database = connections.getMetadata().getName();
-    if (database.matches("(?i).*(mysql|mariadb|h2).*")) {
+    if (!supports(database)) {
       return Mono.error(
           new IllegalStateException(
               "ReactiveOutbox needs PostgreSQL, and the database is %s. [Hint: publish with Outbox in a JDBC transaction]"
@@ -98,10 +98,20 @@ final class R2dbcOutbox implements ReactiveOutbox {
         .switchIfEmpty(Mono.error(Events::noTransaction));
   }
 
+  /** Whether a connection factory with this name in its metadata may lead to PostgreSQL. */
+  static boolean supports(String database) {
+    return !database.matches("(?i).*(mysql|mariadb|h2|oracle|sql server).*");
+  }
+
   private Mono<List<UUID>> write(
       TransactionSynchronizationManager transaction,
       Connection connection,
       List<OutboxEvent> batch) {
+    if (!GuardedConnection.guards(connection)) {
+      return Mono.error(
+          new IllegalTransactionStateException(
+              "Cannot publish, because the starter does not know this transaction's manager, so a cancellation could commit a change without its event. [Hint: begin the transaction with an R2dbcTransactionManager bean, such as the one of Spring Boot]"));
+    }
     List<Committed> reports = Committed.of(batch, committed);
     transaction.registerSynchronization(
         new TransactionSynchronization() {
@@ -133,10 +143,9 @@ final class R2dbcOutbox implements ReactiveOutbox {
    * Runs the writer's SQL commands, but only in the transaction that the server has open now. This
    * method reads the ID of that transaction first, and each command checks the ID.
    *
-   * <p>Suppose that the subscription is cancelled while this method sends its commands. Another
-   * thread then rolls the transaction back. For a short time, the server has ended the transaction,
-   * but the driver still reports it as open. Without the check of the ID, a command could run after
-   * the ROLLBACK, and commit its event without the application's other changes.
+   * <p>{@link GuardedConnection} only knows of a rollback by the transaction manager. The check of
+   * the ID also covers a transaction that has ended in another way, such as by a ROLLBACK in SQL. A
+   * command would otherwise commit its event without the application's other changes.
    */
   private static Flux<Long> run(Connection connection, List<OutboxWriter.Command> commands) {
     if (commands.isEmpty()) {
