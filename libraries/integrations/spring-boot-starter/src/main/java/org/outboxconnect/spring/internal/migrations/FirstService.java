@@ -25,7 +25,8 @@ record FirstService(JdbcTemplate jdbc, String outboxSchema) {
   private static final String READ =
       """
       SELECT pg_catalog.obj_description(class.oid, 'pg_class'),
-        pg_catalog.has_schema_privilege(home.oid, 'USAGE'), nspname = ANY (pg_catalog.current_schemas(false))
+        pg_catalog.has_schema_privilege(home.oid, 'USAGE'), nspname = ANY (pg_catalog.current_schemas(false)),
+        pg_catalog.pg_has_role(relowner, 'USAGE')
       FROM pg_catalog.pg_namespace AS home JOIN pg_catalog.pg_class AS class ON relnamespace = home.oid
       WHERE nspname = ? AND relname = 'outbox_pkey'""";
 
@@ -45,7 +46,8 @@ record FirstService(JdbcTemplate jdbc, String outboxSchema) {
   private static final String HINT =
       "[Hint: if another service uses that outbox, give this one its own with outbox.table=%1$s.outbox. Unless it has already consumed events, also set outbox.inbox.schema=%1$s. If the outbox is this service's own, set outbox.table=%2$s.outbox]";
 
-  private record Seen(@Nullable String comment, boolean isUsable, boolean isOnPath) {
+  private record Seen(
+      @Nullable String comment, boolean isUsable, boolean isOnPath, boolean isOwner) {
 
     @Nullable String recordedSchema() {
       return comment != null && comment.startsWith(MARK) ? comment.substring(MARK.length()) : null;
@@ -59,7 +61,7 @@ record FirstService(JdbcTemplate jdbc, String outboxSchema) {
    */
   IntFunction<String> record() {
     String statement = jdbc.queryForObject(WRITE, String.class, MARK + ownSchema());
-    return version -> version == 1 ? String.valueOf(statement) : "";
+    return version -> version == 1 ? statement + ";" : "";
   }
 
   /**
@@ -84,7 +86,8 @@ record FirstService(JdbcTemplate jdbc, String outboxSchema) {
               .formatted(outboxSchema, recorded, own, hint));
     } else if (!seen.isUsable) {
       warn("The role may not use schema %s, so it cannot write to the outbox there. %s", hint);
-    } else if (recorded == null && hasOwnSchema) {
+    } else if (recorded == null && hasOwnSchema && seen.isOwner) {
+      // Any other role has access only because an administrator has granted it this outbox.
       warn(
           "This service has a schema of its own, but uses the outbox in schema %s, and nothing shows whose that is. If two services share an outbox, the records of one are not published. %s",
           hint);
@@ -102,7 +105,8 @@ record FirstService(JdbcTemplate jdbc, String outboxSchema) {
   private List<Seen> read() {
     return jdbc.query(
         READ,
-        (row, number) -> new Seen(row.getString(1), row.getBoolean(2), row.getBoolean(3)),
+        (row, number) ->
+            new Seen(row.getString(1), row.getBoolean(2), row.getBoolean(3), row.getBoolean(4)),
         outboxSchema);
   }
 }

@@ -10,6 +10,8 @@ import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.TerminalText;
+import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.spring.internal.OutboxProperties;
@@ -53,7 +55,11 @@ final class Installation {
    */
   private @Nullable String chosenSchema;
 
-  Installation(DataSource dataSource, OutboxProperties properties) {
+  /** Whether the migrations will run even if this class cannot read the database. */
+  private final boolean migratesAnyway;
+
+  Installation(DataSource dataSource, OutboxProperties properties, boolean migratesAnyway) {
+    this.migratesAnyway = migratesAnyway;
     this.jdbc = new JdbcTemplate(dataSource);
     this.properties = properties;
     this.preferredSchema = properties.getMigrations().getSchema();
@@ -74,13 +80,11 @@ final class Installation {
   }
 
   private void noteUnreadable(DataAccessException cause) {
-    // An unreadable database normally causes only a warning here, because an application that runs
-    // no migrations may start before its database is available. However, the start fails if
-    // migrations are enabled and outbox.migrations.schema is set. Without reading the database,
-    // this class cannot tell whether an outbox and an inbox already exist in another schema. The
-    // migrations could then create second ones in the configured schema.
+    // An application that runs no migrations may start before its database is available. One that
+    // runs them may not. Without reading the database, this class cannot tell whether an outbox and
+    // an inbox already exist in another schema, and the migrations could create second ones.
     isReadable = false;
-    if (preferredSchema != null && properties.getMigrations().isEnabled()) {
+    if (migratesAnyway && (isMigrated(SchemaScripts.OUTBOX) || isMigrated(SchemaScripts.INBOX))) {
       throw new IllegalStateException(
           "Cannot look for an existing outbox and inbox, so the migrations could create second ones. [Hint: start the database first]",
           cause);
@@ -158,6 +162,28 @@ final class Installation {
     return Optional.ofNullable(chosenSchema)
         .filter(schema -> isReadable && properties.getMigrations().isOutbox())
         .map(schema -> new FirstService(jdbc, schema));
+  }
+
+  /**
+   * Throws if the migrations would create an outbox on the search path, because the role was not
+   * granted the one in {@code outbox_connect}. Call it after {@link #locate}, for a service that
+   * runs no relay. If the grant was only forgotten, no relay would ever read the new outbox.
+   */
+  void requireNoMissingGrant() {
+    if (!isReadable || properties.namesTable() || !isMigrated(SchemaScripts.OUTBOX)) {
+      return;
+    }
+    Placement outbox = Placement.read(jdbc, SchemaScripts.OUTBOX);
+    if (outbox.found().isEmpty() && outbox.homes().contains(Installations.OWN_SCHEMA)) {
+      String role = requireNonNull(jdbc.queryForObject("SELECT current_user::text", String.class));
+      throw new IllegalStateException(
+          "Role [%1$s] was not granted the outbox in schema %2$s, and no relay would read a second one. [Hint: if that outbox is this service's, run `outboxctl install --url ADMIN_URL --schema %2$s --writer %3$s --housekeeper %3$s`; if it is another service's, set outbox.table=%4$s.outbox; if this service publishes nothing, set outbox.migrations.outbox=false]"
+              .formatted(
+                  role,
+                  Installations.OWN_SCHEMA,
+                  TerminalText.shellWord(role),
+                  outbox.path().stream().findFirst().orElse("SCHEMA")));
+    }
   }
 
   private void locateInbox() {

@@ -24,6 +24,8 @@ import org.outboxconnect.schema.internal.WidePublications;
 import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.sql.SqlMigrator;
 import org.springframework.beans.factory.InitializingBean;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 
@@ -45,18 +47,11 @@ public final class Migrations implements InitializingBean {
 
   private static final int OLDEST_COMPLETE_INBOX = 7;
 
-  private static final IntFunction<String> NO_FOLLOW_UP = version -> "";
-
   private final DataSource dataSource;
   private final OutboxProperties properties;
 
-  /**
-   * Whether the application may start if its role cannot create the inbox. A service that only
-   * sends needs no inbox, and each listener checks its inbox when it starts.
-   */
-  private final boolean isInboxOptional;
-
   private final boolean runsRelay;
+  private final List<String> logins;
   private boolean isRequested = true;
   private List<String> topics = List.of();
   private volatile boolean isOtherDatabase;
@@ -73,10 +68,18 @@ public final class Migrations implements InitializingBean {
   public Migrations(
       DataSource dataSource,
       OutboxProperties properties,
-      boolean isInboxOptional,
-      boolean runsRelay) {
+      boolean runsRelay,
+      ApplicationContext context) {
     this.runsRelay = runsRelay;
-    this.isInboxOptional = isInboxOptional;
+    this.logins =
+        Stream.of(
+                PrivateDatabase.r2dbcLogin(context),
+                Optional.ofNullable(
+                    Binder.get(context.getEnvironment())
+                        .bind("outbox.relay.username", String.class)
+                        .orElse(null)))
+            .flatMap(Optional::stream)
+            .toList();
     this.dataSource = dataSource;
     this.properties = properties;
   }
@@ -115,7 +118,7 @@ public final class Migrations implements InitializingBean {
   }
 
   private void apply() {
-    Installation installation = new Installation(dataSource, properties);
+    Installation installation = new Installation(dataSource, properties, isRequested);
     isOtherDatabase = installation.isOtherDatabase();
     if (isOtherDatabase) {
       migrateOtherDatabase();
@@ -125,9 +128,12 @@ public final class Migrations implements InitializingBean {
         properties.getMigrations().getSchema() != null && properties.getInbox().getSchema() == null;
     if (isRequested) {
       installation.locate();
+      if (!runsRelay) {
+        installation.requireNoMissingGrant();
+      }
       Optional<FirstService> ofNewOutbox = installation.firstService().filter(own -> !own.check());
       if (properties.getMigrations().isEnabled()) {
-        migrateOutbox(ofNewOutbox.map(FirstService::record).orElse(NO_FOLLOW_UP));
+        migrateOutbox(ofNewOutbox.map(FirstService::record).orElse(version -> ""));
         // Two services must not share an outbox. The check above found no outbox, but another
         // service may have created one before this service's migration ran. So check again which
         // service has created the outbox.
@@ -151,7 +157,7 @@ public final class Migrations implements InitializingBean {
    */
   private void installIfFirst(Installation installation) {
     if (installation.isFirstUnfinished()) {
-      migrateOutbox(NO_FOLLOW_UP);
+      migrateOutbox(version -> "");
       migrateInbox(dataSource);
     } else {
       LOG.info(
@@ -180,7 +186,7 @@ public final class Migrations implements InitializingBean {
 
   /** Whether a relay may already read the outbox. */
   public boolean mayBeRelayed() {
-    return new Installation(dataSource, properties).mayBeRelayed();
+    return new Installation(dataSource, properties, isRequested).mayBeRelayed();
   }
 
   private void migrateOtherDatabase() {
@@ -216,10 +222,10 @@ public final class Migrations implements InitializingBean {
     requireSamePlace(database);
     if (properties.getMigrations().isEnabled() && properties.getMigrations().isInbox()) {
       try {
-        migrate(database, SchemaScripts.INBOX, properties.getInbox().getSchema(), NO_FOLLOW_UP);
+        migrate(database, SchemaScripts.INBOX, properties.getInbox().getSchema(), version -> "");
       } catch (IllegalStateException e) {
-        if (!(isInboxOptional
-            && e.getCause() instanceof SQLException refusal
+        // A service that only sends needs no inbox, and each listener checks its inbox at start.
+        if (!(e.getCause() instanceof SQLException refusal
             && "42501".equals(refusal.getSQLState()))) {
           throw e;
         }
@@ -363,13 +369,7 @@ public final class Migrations implements InitializingBean {
     String name = scripts.name().toLowerCase(Locale.ROOT);
     warnOfSubscribers(database, scripts, schema);
     try {
-      // The function followUp supplies further SQL to run after each migration. If there is no such
-      // SQL, call the overload without that parameter, because only that overload also supports
-      // databases other than PostgreSQL.
-      SchemaMigrator.Result result =
-          NO_FOLLOW_UP.equals(followUp)
-              ? SchemaMigrator.migrate(database, scripts, schema)
-              : SchemaMigrator.migrate(database, scripts, schema, followUp);
+      SchemaMigrator.Result result = run(database, scripts, schema, followUp);
       if (result.from() != result.to()) {
         LOG.info(
             "Migrated the %s from version %d to %d, %s"
@@ -409,5 +409,28 @@ public final class Migrations implements InitializingBean {
               .formatted(name, e.getMessage(), hint, name),
           e);
     }
+  }
+
+  private SchemaMigrator.Result run(
+      DataSource database,
+      SchemaScripts scripts,
+      @Nullable String schema,
+      IntFunction<String> followUp)
+      throws SQLException {
+    boolean isPostgres;
+    try (Connection connection = database.getConnection()) {
+      isPostgres = !SqlMigrator.supports(connection);
+    }
+    if (!isPostgres) {
+      return SchemaMigrator.migrate(database, scripts, schema);
+    }
+    IntFunction<String> revocation =
+        new InheritedPrivileges(new JdbcTemplate(database), logins).revocation(scripts, schema);
+    return SchemaMigrator.migrate(
+        database,
+        scripts,
+        schema,
+        version -> followUp.apply(version) + revocation.apply(version),
+        LOG::warn);
   }
 }

@@ -25,8 +25,25 @@ import org.springframework.jdbc.core.JdbcTemplate;
  * @param versions maps each schema that contains an outbox to the installed version of that outbox.
  *     If {@code part} is the inbox, the map describes the inboxes instead
  * @param path the connection's search path
+ * @param isGranted whether the connection's role may use the outbox or inbox in {@code
+ *     outbox_connect}
  */
-record Placement(SchemaPart part, Map<String, Integer> versions, List<String> path) {
+record Placement(
+    SchemaPart part, Map<String, Integer> versions, List<String> path, boolean isGranted) {
+
+  /**
+   * Whether the role may use a schema. For an outbox, it must also be a writer, a polling relay or
+   * a housekeeper there. For an inbox, the schema is enough: if only the tables' grants are
+   * missing, a listener should fail at start, and not apply its events again with a second inbox.
+   */
+  private static final String IS_GRANTED =
+      """
+      SELECT EXISTS (
+        SELECT FROM pg_catalog.pg_namespace AS home
+        WHERE nspname = ? AND pg_catalog.has_schema_privilege(home.oid, 'USAGE') AND (? OR EXISTS (
+          SELECT FROM pg_catalog.pg_proc
+          WHERE pronamespace = home.oid AND proname IN ('outbox_append', 'outbox_polling_register', 'outbox_cleanup')
+            AND pg_catalog.has_function_privilege(oid, 'EXECUTE'))))""";
 
   private static final Log LOG = LogFactory.getLog(Placement.class);
 
@@ -36,7 +53,13 @@ record Placement(SchemaPart part, Map<String, Integer> versions, List<String> pa
     return new Placement(
         SchemaPart.of(scripts),
         requireNonNull(jdbc.execute(find)),
-        jdbc.queryForList("SELECT unnest(current_schemas(false))::text", String.class));
+        jdbc.queryForList("SELECT unnest(current_schemas(false))::text", String.class),
+        Boolean.TRUE.equals(
+            jdbc.queryForObject(
+                IS_GRANTED,
+                Boolean.class,
+                Installations.OWN_SCHEMA,
+                scripts == SchemaScripts.INBOX)));
   }
 
   Set<String> homes() {
@@ -60,7 +83,7 @@ record Placement(SchemaPart part, Map<String, Integer> versions, List<String> pa
       return Optional.empty();
     } else if (preferred != null && homes().contains(preferred)) {
       return Optional.of(preferred);
-    } else if (homes().contains(Installations.OWN_SCHEMA)) {
+    } else if (found().isPresent()) {
       reportOwnSchema(preferred);
       return Optional.of(Installations.OWN_SCHEMA);
     }
@@ -107,22 +130,27 @@ record Placement(SchemaPart part, Map<String, Integer> versions, List<String> pa
     }
   }
 
-  private Optional<String> onPath() {
+  Optional<String> onPath() {
     return path.stream().filter(homes()::contains).findFirst();
   }
 
   /**
    * Returns the schema of the existing outbox or inbox that the application uses if no property
    * names a schema. This method looks first in the schemas of the search path, in their order, and
-   * then in {@code outbox_connect}. It ignores an outbox or inbox in any other schema, because that
-   * one may belong to another service.
+   * then in {@code outbox_connect}, if the role was granted that one. It ignores any other outbox
+   * or inbox, because that one may belong to another service.
    */
   Optional<String> found() {
-    return onPath().or(() -> Optional.of(Installations.OWN_SCHEMA).filter(homes()::contains));
+    return onPath()
+        .or(
+            () ->
+                Optional.of(Installations.OWN_SCHEMA)
+                    .filter(own -> isGranted && homes().contains(own)));
   }
 
   private boolean hasUnusedOwnSchema() {
     return part == SchemaPart.OUTBOX
+        && isGranted
         && homes().contains(Installations.OWN_SCHEMA)
         && !path.contains(Installations.OWN_SCHEMA);
   }

@@ -58,14 +58,25 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
    * both kinds of settings.
    */
   public static Optional<PrivateDatabase> of(ApplicationContext context) {
+    return hasR2dbc(context)
+        ? R2dbc.find(context).flatMap(known -> known.translate(context.getEnvironment()))
+        : Optional.empty();
+  }
+
+  /** Returns the login role of the application's R2DBC connections, if it has any. */
+  static Optional<String> r2dbcLogin(ApplicationContext context) {
+    return hasR2dbc(context)
+        ? R2dbc.find(context).flatMap(known -> known.text("user"))
+        : Optional.empty();
+  }
+
+  private static boolean hasR2dbc(ApplicationContext context) {
     // Check for both classes. R2DBC can be present without OptionsCapableConnectionFactory, because
     // Spring Boot 4 has that class only in its separate R2DBC module.
-    boolean hasR2dbc =
-        Stream.of(
-                "io.r2dbc.spi.ConnectionFactory",
-                "org.springframework.boot.r2dbc.OptionsCapableConnectionFactory")
-            .allMatch(name -> ClassUtils.isPresent(name, context.getClassLoader()));
-    return hasR2dbc ? R2dbc.find(context) : Optional.empty();
+    return Stream.of(
+            "io.r2dbc.spi.ConnectionFactory",
+            "org.springframework.boot.r2dbc.OptionsCapableConnectionFactory")
+        .allMatch(name -> ClassUtils.isPresent(name, context.getClassLoader()));
   }
 
   /** Returns a data source without a pool, which opens a connection for each use. */
@@ -147,14 +158,14 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
   record R2dbc(ConnectionFactoryOptions options) {
 
     /**
-     * Derives the address from the application's connection factory. The factory's options contain
-     * the search path, which decides which outbox the application uses. If the factory does not
-     * expose its options, that outbox is unknown, so the result is empty.
+     * Reads the options of the application's connection factory. Those options contain the search
+     * path, which decides which outbox the application uses. If the factory does not expose its
+     * options, that outbox is unknown, so the result is empty.
      */
-    static Optional<PrivateDatabase> find(ApplicationContext context) {
+    static Optional<R2dbc> find(ApplicationContext context) {
       return Optional.ofNullable(context.getBeanProvider(ConnectionFactory.class).getIfUnique())
           .map(OptionsCapableConnectionFactory::unwrapFrom)
-          .flatMap(known -> new R2dbc(known.getOptions()).translate(context.getEnvironment()));
+          .map(known -> new R2dbc(known.getOptions()));
     }
 
     Optional<PrivateDatabase> translate(Environment environment) {

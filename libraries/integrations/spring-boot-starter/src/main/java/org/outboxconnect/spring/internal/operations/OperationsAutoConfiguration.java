@@ -27,6 +27,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
@@ -55,12 +56,9 @@ public final class OperationsAutoConfiguration {
   @Lazy(false)
   @DependsOnDatabaseInitialization
   Migrations outboxMigrations(
-      DataSource dataSource, OutboxProperties properties, Environment environment) {
-    return new Migrations(
-            dataSource,
-            properties,
-            listsTopics(environment),
-            RelayProperties.isEmbedded(environment))
+      DataSource dataSource, OutboxProperties properties, ApplicationContext context) {
+    Environment environment = context.getEnvironment();
+    return new Migrations(dataSource, properties, RelayProperties.isEmbedded(environment), context)
         .withTopics(
             Binder.get(environment)
                 .bind("outbox.kafka.topics", Bindable.listOf(String.class))

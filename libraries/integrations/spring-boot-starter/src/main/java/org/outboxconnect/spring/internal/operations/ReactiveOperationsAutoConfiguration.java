@@ -59,8 +59,8 @@ public final class ReactiveOperationsAutoConfiguration {
         new Migrations(
             database.dataSource(),
             properties,
-            true,
-            RelayProperties.isEmbedded(context.getEnvironment()));
+            RelayProperties.isEmbedded(context.getEnvironment()),
+            context);
     // Unless outbox.migrations.schema is set, the migrations only create a missing installation,
     // and never upgrade an existing one. Without that setting, the application also starts if the
     // migrations fail. Both rules keep compatibility with earlier releases of the starter, which
