@@ -153,6 +153,27 @@ class GrantsIT {
   }
 
   @Test
+  void should_create_no_second_installation_when_it_was_granted_one_in_another_schema()
+      throws Exception {
+    install("--schema", "events", "--writer", service, "--inbox", "--consumer", service);
+    admin.execute("GRANT CREATE ON SCHEMA public TO " + service);
+
+    assertThatThrownBy(() -> Servers.start(Plain.class, properties).close())
+        .rootCause()
+        .hasMessageContainingAll("outbox.migrations.schema=events", "outbox.table=public.outbox");
+    properties.put("outbox.table", "events.outbox");
+    assertThatThrownBy(() -> Servers.start(Plain.class, properties).close())
+        .rootCause()
+        .hasMessageContainingAll("outbox.migrations.schema=events", "outbox.inbox.schema=public");
+    properties.remove("outbox.table");
+    properties.put("outbox.migrations.schema", "events");
+    Servers.start(Plain.class, properties).close();
+
+    assertThat(schemasOf("outbox")).containsExactly("events");
+    assertThat(schemasOf("inbox")).containsExactly("events");
+  }
+
+  @Test
   void should_create_no_second_outbox_when_it_could_not_look_for_the_first() throws Exception {
     install("--writer", service);
     admin.execute("GRANT CREATE ON SCHEMA public TO " + service);

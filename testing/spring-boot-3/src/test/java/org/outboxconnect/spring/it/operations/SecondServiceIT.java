@@ -64,7 +64,7 @@ class SecondServiceIT {
   }
 
   @Test
-  void should_only_warn_when_nothing_shows_whose_the_outbox_is(CapturedOutput output)
+  void should_refuse_when_nothing_shows_whose_the_outbox_is(CapturedOutput output)
       throws Exception {
     SchemaMigrator.migrate(database.dataSource(), SchemaScripts.OUTBOX, "outbox_connect");
     start(propertiesOf("public"));
@@ -73,9 +73,31 @@ class SecondServiceIT {
     start(billing);
     assertThat(output).doesNotContain("two services");
 
-    start(propertiesOf("billing"));
+    billing.remove("outbox.table");
+    billing.remove("outbox.migrations.schema");
 
-    assertThat(output).contains("outbox.table=billing.outbox");
+    assertThatThrownBy(() -> start(billing))
+        .rootCause()
+        .hasMessageContainingAll(
+            "outbox.table=billing.outbox", "outbox.table=outbox_connect.outbox");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void should_install_in_its_own_schema_beside_a_neighbour(boolean hasOwnLogin) {
+    Map<String, Object> orders = propertiesOf("public");
+    orders.remove("outbox.migrations.schema");
+    start(orders);
+    Map<String, Object> billing = propertiesOf("billing");
+    billing.remove("outbox.migrations.schema");
+    if (hasOwnLogin) {
+      billing.put("spring.datasource.username", database.name());
+      billing.put("spring.datasource.password", "secret");
+    }
+
+    start(billing);
+
+    assertThat(jdbc.queryForList("SELECT FROM billing.outbox, billing.inbox")).isEmpty();
   }
 
   private Map<String, Object> propertiesOf(String searchPath) {

@@ -65,9 +65,9 @@ record FirstService(JdbcTemplate jdbc, String outboxSchema) {
   }
 
   /**
-   * Refuses an outbox that was provably created for another service, and logs a warning if the
-   * outbox may belong to another service. Returns whether {@code outboxSchema} already contains an
-   * outbox.
+   * Refuses an outbox that was created for another service. If this service has a schema of its
+   * own, it also refuses one whose creator is unknown, unless an administrator has granted it.
+   * Returns whether {@code outboxSchema} already contains an outbox.
    */
   boolean check() {
     List<Seen> found = read();
@@ -85,21 +85,20 @@ record FirstService(JdbcTemplate jdbc, String outboxSchema) {
           "The outbox in schema %s was created for a service whose search path begins with [%s], and this one's begins with [%s]. If two services share an outbox, the records of one are not published. %s"
               .formatted(outboxSchema, recorded, own, hint));
     } else if (!seen.isUsable) {
-      warn("The role may not use schema %s, so it cannot write to the outbox there. %s", hint);
+      LogFactory.getLog(FirstService.class)
+          .warn(
+              "The role may not use schema %s, so it cannot write to the outbox there. %s"
+                  .formatted(outboxSchema, hint));
     } else if (recorded == null && hasOwnSchema && seen.isOwner) {
       // Any other role has access only because an administrator has granted it this outbox.
-      warn(
-          "This service has a schema of its own, but uses the outbox in schema %s, and nothing shows whose that is. If two services share an outbox, the records of one are not published. %s",
-          hint);
+      throw new IllegalStateException(
+          "This service has a schema of its own, but would use the outbox in schema %s, and nothing shows whose that is. If two services share an outbox, the records of one are not published. %s"
+              .formatted(outboxSchema, hint));
     }
   }
 
   private String ownSchema() {
     return String.valueOf(jdbc.queryForObject(OWN_SCHEMA, String.class));
-  }
-
-  private void warn(String problem, String hint) {
-    LogFactory.getLog(FirstService.class).warn(problem.formatted(outboxSchema, hint));
   }
 
   private List<Seen> read() {

@@ -198,6 +198,8 @@ final class Installation {
         Placement placement = Placement.read(jdbc, part);
         if (preferredSchema != null && isMigrated(part)) {
           placement.requireNoSecond(preferredSchema);
+        } else if (migratesAnyway && isMigrated(part)) {
+          placement.requireNoSecondOnPath(jdbc);
         }
         return placement.choose(preferredSchema);
       }

@@ -45,6 +45,23 @@ record Placement(
           WHERE pronamespace = home.oid AND proname IN ('outbox_append', 'outbox_polling_register', 'outbox_cleanup')
             AND pg_catalog.has_function_privilege(oid, 'EXECUTE'))))""";
 
+  /**
+   * Whether the installation in a schema may be this service's. That requires the privilege to
+   * write to it. Ownership does not count for a service with a schema of its own, because services
+   * that share a login role also own each other's installations.
+   */
+  private static final String MAY_BE_OWN =
+      """
+      SELECT EXISTS (
+        SELECT FROM pg_catalog.pg_namespace AS home, LATERAL (
+          SELECT proowner FROM pg_catalog.pg_proc
+          WHERE pronamespace = home.oid AND proname = 'outbox_append' AND ? AND pg_catalog.has_function_privilege(oid, 'EXECUTE')
+          UNION ALL SELECT relowner FROM pg_catalog.pg_class
+          WHERE relnamespace = home.oid AND relname = 'inbox' AND ? AND pg_catalog.has_table_privilege(oid, 'INSERT')
+        ) AS writable (owner)
+        WHERE nspname = ? AND pg_catalog.has_schema_privilege(home.oid, 'USAGE')
+          AND (current_schema() = 'public' OR NOT pg_catalog.pg_has_role(owner, 'USAGE')))""";
+
   private static final Log LOG = LogFactory.getLog(Placement.class);
 
   static Placement read(JdbcTemplate jdbc, SchemaScripts scripts) {
@@ -106,6 +123,26 @@ record Placement(
       throw new IllegalStateException(
           "outbox.migrations.schema would create a second %s in schema %s, but this application may have been using one in %s. [Hint: if it has, set outbox.migrations.schema to that schema; if that belongs to another service, set %s]"
               .formatted(part, preferred, homes(), exactProperty(preferred)));
+    }
+  }
+
+  /**
+   * Throws if the migrations would create a second outbox or inbox on the search path, although one
+   * in another schema may be this service's. Its relay would not read a second outbox, and its
+   * listeners would apply their events again with an empty inbox.
+   */
+  void requireNoSecondOnPath(JdbcTemplate jdbc) {
+    if (found().isPresent() || path.isEmpty()) {
+      return;
+    }
+    boolean isOutbox = part == SchemaPart.OUTBOX;
+    for (String home : homes()) {
+      if (Boolean.TRUE.equals(
+          jdbc.queryForObject(MAY_BE_OWN, Boolean.class, isOutbox, !isOutbox, home))) {
+        throw new IllegalStateException(
+            "The migrations would create a second %s in schema %s, but the one in schema %s may be this service's. [Hint: if it is, set outbox.migrations.schema=%s; if it belongs to another service, set %s]"
+                .formatted(part, path.get(0), home, home, exactProperty(path.get(0))));
+      }
     }
   }
 
