@@ -8,7 +8,6 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.internal.Backend;
 import org.outboxconnect.contract.internal.Queries;
 
@@ -28,26 +27,33 @@ public final class DeferredEvents implements AutoCloseable {
   private static final long MAX_BATCH_CHARACTERS = 1_000_000;
 
   /**
-   * Reads the number of entries from a setting of the transaction, and then stores a new number. A
-   * rollback to a savepoint restores the setting, which shows the entries that it has undone. The
-   * query also reports how the previous transaction ended, in case the application has committed or
-   * rolled back on the connection itself.
+   * Opens a cursor that makes a commit fail while events are waiting. PostgreSQL runs the query of
+   * such a cursor at the commit, and the cast then raises an error that quotes the text. If the
+   * application could commit on the connection itself, its changes would commit without the events.
    */
+  private static final String BLOCK_COMMIT =
+      """
+      DECLARE outbox_deferred CURSOR WITH HOLD FOR SELECT pg_catalog.concat(
+        'this transaction has sent records that wait for the flush of JPA, so it must not commit on its connection; commit through Spring, or set outbox.lock-aggregates=true')::boolean""";
+
+  /**
+   * Keeps the number of entries in a setting of the transaction. A rollback to a savepoint restores
+   * the setting, which shows the entries that it has undone.
+   */
+  private static final String STORE_COUNT =
+      "pg_catalog.set_config('outbox.deferred_entries', ?, true)";
+
   private static final String EXCHANGE_COUNT =
       """
-      SELECT pg_catalog.pg_current_xact_id()::text, pg_catalog.pg_xact_status(?::text::xid8),
-        NULLIF(pg_catalog.current_setting('outbox.deferred_entries', true), '')::int,
-        pg_catalog.set_config('outbox.deferred_entries', ?, true)""";
+      SELECT EXISTS (SELECT FROM pg_catalog.pg_cursors WHERE name = 'outbox_deferred'),
+        NULLIF(pg_catalog.current_setting('outbox.deferred_entries', true), '')::int, %s"""
+          .formatted(STORE_COUNT);
 
   private final OutboxWriter writer;
   private final EventSpool entries = new EventSpool();
   private final BitSet discarded = new BitSet();
-  private @Nullable String transactionId;
 
-  /** The number of entries that belong to database transactions which have already ended. */
-  private int settled;
-
-  private record ServerState(String transactionId, boolean hasCommittedPrevious, int entries) {}
+  private record ServerState(boolean blocksCommit, int entries) {}
 
   /** Creates an empty list, whose events the writer will check and write. */
   public DeferredEvents(OutboxWriter writer) {
@@ -62,7 +68,10 @@ public final class DeferredEvents implements AutoCloseable {
     CallerTransaction.require(connection, OutboxWriter.describeAppend(events.size()));
     if (!events.isEmpty()) {
       EventColumns checked = writer.check(Backend.of(connection), events);
-      followRollbacks(connection, size() + 1);
+      if (isPostgres(connection) && (size() == 0 || !followRollbacks(connection, size() + 1))) {
+        Queries.run(
+            connection, "SELECT %s; %s".formatted(STORE_COUNT, BLOCK_COMMIT), "" + (size() + 1));
+      }
       entries.add(checked);
     }
   }
@@ -80,7 +89,9 @@ public final class DeferredEvents implements AutoCloseable {
   /** Writes the remaining events in the order in which they were added. Call it only once. */
   public void write(Connection connection) throws SQLException {
     CallerTransaction.requireCommittable(connection);
-    followRollbacks(connection, size());
+    if (isPostgres(connection) && followRollbacks(connection, size())) {
+      Queries.execute(connection, "CLOSE outbox_deferred");
+    }
     Batch batch = new Batch(connection);
     entries.read(
         (index, entry) -> {
@@ -91,29 +102,30 @@ public final class DeferredEvents implements AutoCloseable {
     batch.write();
   }
 
-  /** Discards the entries that PostgreSQL has rolled back, and tells it the new number. */
-  private void followRollbacks(Connection connection, int newSize) throws SQLException {
-    if (!Backend.of(connection).abortsTransactions()) {
-      return;
-    }
+  private static boolean isPostgres(Connection connection) throws SQLException {
+    return Backend.of(connection).abortsTransactions();
+  }
+
+  /**
+   * Discards the entries that PostgreSQL has rolled back, and tells it the new number. Returns
+   * whether the commit is still blocked, which it is unless every entry has been rolled back.
+   */
+  private boolean followRollbacks(Connection connection, int newSize) throws SQLException {
     ServerState server =
         Queries.one(
             connection,
             EXCHANGE_COUNT,
-            row ->
-                new ServerState(
-                    row.getString(1), "committed".equals(row.getString(2)), row.getInt(3)),
-            transactionId,
+            row -> new ServerState(row.getBoolean(1), row.getInt(2)),
             Integer.toString(newSize));
-    if (server.transactionId.equals(transactionId)) {
-      discardFrom(Math.max(settled, server.entries));
-    } else {
-      if (!server.hasCommittedPrevious) {
-        discardFrom(settled);
-      }
-      settled = size();
-      transactionId = server.transactionId;
+    boolean isReset = server.blocksCommit && server.entries == 0;
+    if (!isReset) {
+      discardFrom(server.entries);
+    } else if (size() - discarded.cardinality() > 1) {
+      throw new SQLException(
+          "RESET ALL has hidden which of this transaction's records a rollback to a savepoint has undone. [Hint: reset your own settings by name, or set outbox.lock-aggregates=true]",
+          "25000");
     }
+    return server.blocksCommit;
   }
 
   /** Releases the events, whether or not they were written. */

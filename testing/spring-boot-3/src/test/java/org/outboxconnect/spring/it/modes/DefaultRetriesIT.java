@@ -2,6 +2,7 @@ package org.outboxconnect.spring.it.modes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.nio.ByteBuffer;
@@ -24,16 +25,22 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.spring.Idempotent;
 import org.outboxconnect.spring.it.Servers;
 import org.outboxconnect.spring.it.SoakOnBoot3;
+import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
+import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.kafka.listener.CommonErrorHandler;
+import org.springframework.kafka.listener.ContainerProperties.AckMode;
 import org.springframework.kafka.listener.DeadLetterPublishingRecoverer;
 import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.kafka.listener.RecordInterceptor;
+import org.springframework.kafka.support.Acknowledgment;
+import org.springframework.transaction.annotation.Transactional;
 import org.springframework.util.backoff.FixedBackOff;
 
 /** The failures of an {@code @Idempotent} listener whose application has no error handler. */
@@ -57,6 +64,22 @@ class DefaultRetriesIT {
     @Override
     void apply(String value) {
       store(requireValid(value));
+    }
+  }
+
+  public static class FailingOnce extends Listener {
+    private static volatile boolean hasFailed;
+
+    @Idempotent(strict = false)
+    @Transactional
+    @KafkaListener(id = ID, groupId = GROUP, containerFactory = FACTORY, topics = TOPIC)
+    public void on(String value, Acknowledgment acknowledgment) {
+      if (value.equals(POISON) && !hasFailed) {
+        hasFailed = true;
+        throw new ClassCastException();
+      }
+      store(value);
+      acknowledgment.acknowledge();
     }
   }
 
@@ -155,6 +178,62 @@ class DefaultRetriesIT {
           "SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid()");
     }
     service.context.getBean(HikariDataSource.class).getHikariPoolMXBean().softEvictConnections();
+  }
+
+  @Test
+  void should_read_the_rest_of_a_poll_again_after_a_failure_outside_the_listener() {
+    String topic = Service.newTopic();
+    Listener listener = new FailingRecord().reading(topic);
+    List<String> values = List.of("0", "1", "2", "3");
+    service.send(topic, values);
+    AtomicInteger records = new AtomicInteger();
+    RecordInterceptor<String, String> failingOnce =
+        new RecordInterceptor<>() {
+          @Override
+          public ConsumerRecord<String, String> intercept(
+              ConsumerRecord<String, String> record, Consumer<String, String> consumer) {
+            return record;
+          }
+
+          @Override
+          public void afterRecord(
+              ConsumerRecord<String, String> record, Consumer<String, String> consumer) {
+            if (records.incrementAndGet() == 2) {
+              throw new IllegalStateException("once");
+            }
+          }
+        };
+
+    service.add(
+        listener,
+        factory -> {
+          factory.setCommonErrorHandler(null);
+          factory.setRecordInterceptor(failingOnce);
+        });
+
+    service.awaitOffset(listener.group, topic, values.size());
+    assertThat(records).hasValueGreaterThan(values.size());
+    assertThat(service.effects(listener.id)).isEqualTo(values);
+  }
+
+  /** Spring Kafka 3 stalls after any failure of such a listener, whatever the handler is. */
+  @Test
+  void should_retry_with_asynchronous_acknowledgments() {
+    assumeTrue(SpringBootVersion.getVersion().startsWith("4"));
+    String topic = Service.newTopic();
+    Listener listener = new FailingOnce().reading(topic);
+    service.send(topic, List.of("before", POISON, "behind"));
+
+    service.add(
+        listener,
+        factory -> {
+          factory.setCommonErrorHandler(null);
+          factory.getContainerProperties().setAckMode(AckMode.MANUAL);
+          factory.getContainerProperties().setAsyncAcks(true);
+        });
+
+    service.awaitOffset(listener.group, topic, 3);
+    assertThat(service.effects(listener.id)).containsExactly("before", POISON, "behind");
   }
 
   @Test

@@ -19,8 +19,10 @@ import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.spring.Outbox;
 import org.outboxconnect.spring.it.Servers;
 import org.outboxconnect.testing.RequiredTool;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.kafka.KafkaException;
 import org.springframework.transaction.UnexpectedRollbackException;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Sends through a {@code KafkaTemplate} in JPA transactions, with default settings. */
 @Tag("ci")
@@ -160,18 +162,68 @@ class JpaOrderIT {
   }
 
   @Test
-  void should_follow_a_commit_and_a_rollback_on_the_connection_itself() {
+  void should_follow_a_rollback_on_the_connection_itself() {
     app.inTransaction(
         () -> {
-          Session session = app.entities.unwrap(Session.class);
-          app.send("key", "committed");
-          session.doWork(connection -> connection.commit());
           app.send("key", "undone");
-          session.doWork(connection -> connection.rollback());
+          app.entities.unwrap(Session.class).doWork(connection -> connection.rollback());
           app.send("key", "last");
         });
 
-    assertThat(app.arrivedValues()).containsExactly("committed", "last");
+    assertThat(app.arrivedValues()).containsExactly("last");
+  }
+
+  @Test
+  void should_refuse_a_commit_on_the_connection_that_would_lack_the_sends() {
+    assertThatThrownBy(
+            () ->
+                app.inTransaction(
+                    () -> {
+                      app.tickets.saveAndFlush(new Ticket("chunk", "new"));
+                      app.send("key", "chunk");
+                      app.entities.unwrap(Session.class).doWork(connection -> connection.commit());
+                    }))
+        .hasStackTraceContaining("commit through Spring");
+
+    assertThat(app.tickets.existsById("chunk")).isFalse();
+    assertThat(app.arrivedValues()).isEmpty();
+  }
+
+  @Test
+  void should_include_the_sends_in_the_commit_of_an_inner_jdbc_transaction() {
+    DataSourceTransactionManager jdbc = new DataSourceTransactionManager(app.jdbc.getDataSource());
+    app.context.getAutowireCapableBeanFactory().initializeBean(jdbc, "jdbcManager");
+
+    app.inTransaction(
+        () -> {
+          app.send("key", "1");
+          new TransactionTemplate(jdbc).executeWithoutResult(status -> app.send("key", "2"));
+          app.send("key", "3");
+        });
+
+    assertThat(app.arrivedValues()).containsExactly("1", "2", "3");
+  }
+
+  @Test
+  void should_lose_no_send_to_a_reset_of_all_settings() {
+    app.inTransaction(
+        () -> {
+          app.send("key", "kept");
+          app.jdbc.execute("RESET ALL");
+        });
+    assertThatThrownBy(
+            () ->
+                app.inTransaction(
+                    () -> {
+                      app.tickets.save(new Ticket("reset", "new"));
+                      app.send("key", "first");
+                      app.send("key", "second");
+                      app.jdbc.execute("RESET ALL");
+                    }))
+        .hasStackTraceContaining("reset your own settings by name");
+
+    assertThat(app.tickets.existsById("reset")).isFalse();
+    assertThat(app.arrivedValues()).containsExactly("kept");
   }
 
   @Test

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -36,6 +38,7 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Import;
 import org.springframework.kafka.annotation.KafkaListener;
+import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.messaging.handler.annotation.SendTo;
 import org.springframework.scheduling.TaskScheduler;
@@ -46,8 +49,12 @@ import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.servlet.HandlerInterceptor;
+import org.springframework.web.servlet.config.annotation.InterceptorRegistry;
+import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 
 /** What default settings do with a send outside a transaction, or with its own event ID. */
 @Tag("ci")
@@ -61,13 +68,39 @@ class DefaultSendsIT {
   @EnableAsync
   @EnableScheduling
   @Import({Controller.class, Senders.class})
-  static class Application {}
+  static class Application implements WebMvcConfigurer {
+    @Override
+    public void addInterceptors(InterceptorRegistry interceptors) {
+      HandlerInterceptor audit =
+          new HandlerInterceptor() {
+            @Override
+            public void afterCompletion(
+                HttpServletRequest request,
+                HttpServletResponse response,
+                Object handler,
+                Exception e) {
+              send("audit");
+            }
+          };
+      interceptors.addInterceptor(audit).addPathPatterns("/rejected");
+    }
+  }
 
   @RestController
   static class Controller {
     @PostMapping("/orders")
     void place() {
       send("request");
+    }
+
+    @PostMapping("/rejected")
+    void reject() {
+      throw new UnsupportedOperationException();
+    }
+
+    @ExceptionHandler(UnsupportedOperationException.class)
+    void announce() {
+      send("rejection");
     }
   }
 
@@ -128,17 +161,7 @@ class DefaultSendsIT {
   @Test
   void should_fail_a_send_outside_a_transaction_when_the_caller_gets_the_exception()
       throws Exception {
-    URI orders =
-        URI.create(
-            "http://127.0.0.1:%s/orders"
-                .formatted(app.getEnvironment().getProperty("local.server.port")));
-    HttpResponse<Void> response =
-        HttpClient.newHttpClient()
-            .send(
-                HttpRequest.newBuilder(orders).POST(HttpRequest.BodyPublishers.noBody()).build(),
-                HttpResponse.BodyHandlers.discarding());
-
-    assertThat(response.statusCode()).isEqualTo(500);
+    assertThat(post("orders")).isEqualTo(500);
     assertThatThrownBy(() -> send("test"))
         .hasStackTraceContaining("outside a transaction")
         .hasStackTraceContaining("outside-transaction=warn");
@@ -184,6 +207,20 @@ class DefaultSendsIT {
   }
 
   @Test
+  void should_store_a_send_whose_exception_spring_mvc_would_only_log() throws Exception {
+    assertThat(post("rejected")).isEqualTo(200);
+
+    assertThat(await(2)).extracting(ConsumerRecord::value).containsExactly("rejection", "audit");
+  }
+
+  @Test
+  void should_leave_the_application_a_plain_kafka_consumer() {
+    try (var own = app.getBean(ConsumerFactory.class).createConsumer("own", "")) {
+      assertThat(own).isInstanceOf(KafkaConsumer.class);
+    }
+  }
+
+  @Test
   void should_replace_an_event_id_that_is_copied_from_the_consumed_record() {
     String id = UUID.randomUUID().toString();
 
@@ -205,6 +242,17 @@ class DefaultSendsIT {
 
     inTransaction(status -> send("end"));
     assertThat(await(1)).extracting(ConsumerRecord::value).containsExactly("end");
+  }
+
+  private static int post(String path) throws Exception {
+    String port = app.getEnvironment().getProperty("local.server.port");
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create("http://127.0.0.1:%s/%s".formatted(port, path)))
+            .POST(HttpRequest.BodyPublishers.noBody())
+            .build();
+    return HttpClient.newHttpClient()
+        .send(request, HttpResponse.BodyHandlers.discarding())
+        .statusCode();
   }
 
   private static ProducerRecord<String, String> withId(String topic, String value, String id) {

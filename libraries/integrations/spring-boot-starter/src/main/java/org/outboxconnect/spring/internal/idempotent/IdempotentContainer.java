@@ -133,7 +133,10 @@ final class IdempotentContainer {
   void retryUnlessHandled(boolean logsMessages) {
     if (container.getCommonErrorHandler() == null
         && !UnsafeSettings.hasTransactionManager(container.getContainerProperties())) {
-      container.setCommonErrorHandler(new RetryingErrorHandler(logsMessages));
+      container.setCommonErrorHandler(
+          container.getContainerProperties().isAsyncAcks()
+              ? RetryingErrorHandler.forAsyncAcks()
+              : new RetryingErrorHandler(logsMessages));
     }
   }
 

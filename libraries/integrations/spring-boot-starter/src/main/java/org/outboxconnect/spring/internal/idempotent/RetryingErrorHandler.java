@@ -12,17 +12,23 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RecordDeserializationException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.WakeupException;
 import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.internal.Redacted;
 import org.outboxconnect.contract.internal.Causes;
 import org.springframework.core.log.LogAccessor;
 import org.springframework.kafka.listener.BatchListenerFailedException;
 import org.springframework.kafka.listener.CommonErrorHandler;
+import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
+import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.kafka.listener.MessageListenerContainer;
 import org.springframework.kafka.listener.SeekUtils;
 import org.springframework.kafka.support.TopicPartitionOffset;
+import org.springframework.util.backoff.FixedBackOff;
 
 /**
  * The error handler of an {@code @Idempotent} listener whose application has none of its own. It
@@ -51,6 +57,17 @@ final class RetryingErrorHandler implements CommonErrorHandler {
    */
   RetryingErrorHandler(boolean logsMessages) {
     this.logsMessages = logsMessages;
+  }
+
+  /**
+   * Returns a handler that never skips a record, for a container with {@code asyncAcks}. Such a
+   * container stays paused after a failure unless the handler is one of Spring Kafka's own.
+   */
+  static CommonErrorHandler forAsyncAcks() {
+    DefaultErrorHandler handler =
+        new DefaultErrorHandler(new FixedBackOff(1_000, FixedBackOff.UNLIMITED_ATTEMPTS));
+    handler.setClassifications(Map.of(), true);
+    return handler;
   }
 
   /** Handles the failure of a record listener. The first of the records is the failed one. */
@@ -90,7 +107,7 @@ final class RetryingErrorHandler implements CommonErrorHandler {
     }
   }
 
-  /** Handles a failure of the consumer itself, which has not advanced beyond any record. */
+  /** Handles a failure that does not come from the listener. */
   @Override
   public void handleOtherException(
       Exception failure,
@@ -102,6 +119,39 @@ final class RetryingErrorHandler implements CommonErrorHandler {
       retryLater("Record", position, failure, container);
     } else {
       LOG.error(failure, "The consumer of group [%s] has failed".formatted(container.getGroupId()));
+      rewind(consumer, container);
+    }
+  }
+
+  /**
+   * Moves the consumer back to its committed offsets, or stops the container if that is impossible.
+   * The failure may have made the container drop the rest of a poll, for example if it came from a
+   * commit or an interceptor. The next commit would pass those records.
+   */
+  private static void rewind(Consumer<?, ?> consumer, MessageListenerContainer container) {
+    while (container.isRunning()) {
+      try {
+        Map<TopicPartition, OffsetAndMetadata> committed =
+            consumer.committed(consumer.assignment());
+        for (TopicPartition partition : consumer.assignment()) {
+          OffsetAndMetadata offset = committed.get(partition);
+          if (offset == null) {
+            consumer.seekToBeginning(List.of(partition));
+          } else if (offset.offset() < consumer.position(partition)) {
+            consumer.seek(partition, offset);
+          }
+        }
+        return;
+      } catch (WakeupException | TimeoutException temporary) {
+        LOG.debug(temporary, "Reading the committed offsets again");
+      } catch (RuntimeException e) {
+        LOG.error(
+            e,
+            "The listener of group [%s] stops, because it cannot return to its committed offsets, and could skip records. [Hint: fix the cause, and restart the application]"
+                .formatted(container.getGroupId()));
+        container.stopAbnormally(() -> {});
+        return;
+      }
     }
   }
 
@@ -149,11 +199,19 @@ final class RetryingErrorHandler implements CommonErrorHandler {
   /** Pauses a partition for a time. A partition that the application has paused stays paused. */
   private static void pause(
       MessageListenerContainer container, TopicPartition partition, long millis) {
-    if (!container.isPartitionPauseRequested(partition)) {
+    if (!isPaused(container, partition)) {
       container.pausePartition(partition);
       CompletableFuture.delayedExecutor(millis, MILLISECONDS, Runnable::run)
           .execute(() -> container.resumePartition(partition));
     }
+  }
+
+  /** Asks the child containers, because before Spring Kafka 4 only they record a pause. */
+  private static boolean isPaused(MessageListenerContainer container, TopicPartition partition) {
+    return container instanceof ConcurrentMessageListenerContainer<?, ?> parent
+        ? parent.getContainers().stream()
+            .anyMatch(each -> each.isPartitionPauseRequested(partition))
+        : container.isPartitionPauseRequested(partition);
   }
 
   @Override

@@ -14,6 +14,7 @@ final class DeferredSends {
   private @Nullable DeferredEvents events;
   private Consumer<DeferredEvents> write = unused -> {};
   private boolean isPastFlush;
+  private @Nullable RuntimeException failure;
 
   /**
    * Returns the list to which a send adds its event, or null if the flush is over.
@@ -33,12 +34,22 @@ final class DeferredSends {
     return isPastFlush ? null : events;
   }
 
-  /** Writes the events that have waited. Later sends are written at once. */
+  /**
+   * Writes the events that have waited. Later sends are written at once. After a failure, every
+   * later call fails too, so the transaction cannot commit.
+   */
   void write() {
     DeferredEvents waiting = waiting();
     isPastFlush = true;
-    if (waiting != null) {
-      write.accept(waiting);
+    if (failure != null) {
+      throw failure;
+    } else if (waiting != null) {
+      try {
+        write.accept(waiting);
+      } catch (RuntimeException e) {
+        failure = e;
+        throw e;
+      }
     }
   }
 

@@ -22,24 +22,21 @@ final class SendCaller {
   private static final String TEMPLATE = "org.springframework.kafka.core.KafkaTemplate.doSend";
 
   private static final Pattern RECEIVER =
-      Pattern.compile(
-          """
-          org\\.springframework\\.web\\.(servlet|method)\\..* | jakarta\\.servlet\\..*
-          | io\\.grpc\\.stub\\.ServerCalls.* | org\\.junit\\..*
-          """,
-          Pattern.COMMENTS);
+      Pattern.compile("(jakarta\\.servlet\\.|io\\.grpc\\.stub\\.ServerCalls|org\\.junit\\.).*");
 
   /**
    * Matches the methods that can keep an exception from the receiver: those of futures and reactive
-   * streams, those that run callbacks after a commit, and those that close the application.
-   * Schedulers, executors and listener containers need no entry, because their threads have no
-   * receiver.
+   * streams, those that run callbacks after a commit or a request, Spring MVC's call of an
+   * exception handler, Spring Batch, and those that close the application. Schedulers, executors
+   * and listener containers need no entry, because their threads have no receiver.
    */
   private static final Pattern BARRIER =
       Pattern.compile(
           """
           java\\.util\\.concurrent\\.(CompletableFuture|FutureTask|ForkJoinTask).* | reactor\\..*
-          | org\\.springframework\\.scheduling\\..*
+          | org\\.springframework\\.(scheduling|batch)\\..*
+          | org\\.springframework\\.web\\.servlet\\..*\\.
+            (triggerAfterCompletion|applyAfterConcurrentHandlingStarted|publishRequestHandledEvent|processHandlerException)
           | org\\.springframework\\.transaction\\..*\\.invokeAfter(Commit|Completion)
           | org\\.springframework\\.context\\..*\\.(doClose|destroyBeans)
           """,

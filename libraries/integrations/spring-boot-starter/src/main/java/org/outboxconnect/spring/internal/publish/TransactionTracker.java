@@ -14,6 +14,7 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
+import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
@@ -86,6 +87,13 @@ final class TransactionTracker implements BeanPostProcessor {
     public void beforeBegin(TransactionExecution transaction) {
       if (transaction.isNested()) {
         all().forEach(Tracked::markNow);
+      } else if (manager instanceof ResourceTransactionManager own) {
+        // A JDBC transaction inside a JPA transaction takes over its connection, and commits it.
+        // The sends that wait for JPA's flush must be part of that commit.
+        Optional.ofNullable(TransactionSynchronizationManager.getResource(own.getResourceFactory()))
+            .flatMap(TransactionTracker::ownerOf)
+            .filter(outer -> outer.isOpen() && outer.sends.waiting() != null)
+            .ifPresent(outer -> outer.sends.write());
       }
     }
 
