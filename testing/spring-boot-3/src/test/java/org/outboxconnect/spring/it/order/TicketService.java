@@ -71,7 +71,7 @@ final class TicketService implements AutoCloseable {
     List<ConsumerRecord<String, String>> records = new ArrayList<>();
     Wait.require(
         "the last record on " + topic,
-        Duration.ofSeconds(120),
+        Duration.ofMinutes(2),
         () -> {
           consumer.poll(Duration.ofMillis(50)).forEach(records::add);
           return records.removeIf(record -> end.equals(record.value()));
