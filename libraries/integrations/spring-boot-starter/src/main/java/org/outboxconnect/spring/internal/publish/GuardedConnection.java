@@ -195,6 +195,8 @@ final class GuardedConnection {
       Supplier<Publisher<?>> command = () -> (Publisher<?>) requireNonNull(call.get());
       return switch (method.getName()) {
         case "beginTransaction" -> gate.phase() == Phase.ROLLED_BACK ? call.get() : begin(command);
+        case "createSavepoint" ->
+            begin(command); // The driver sends BEGIN if no transaction is open.
         case "rollbackTransaction" ->
             end(Phase.ROLLING_BACK, command).doOnTerminate(() -> gate.advance(Phase.ROLLED_BACK));
         case "rollbackTransactionToSavepoint" -> end(Phase.OPEN, command);
