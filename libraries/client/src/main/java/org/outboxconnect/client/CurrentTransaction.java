@@ -28,6 +28,14 @@ public interface CurrentTransaction {
   void preventCommit() throws SQLException;
 
   /**
+   * Whether a failure of the current send would prevent a commit, or would reach the application's
+   * caller. It is false for a send after the commit, whose event a refusal would only lose.
+   */
+  default boolean noticesFailure() {
+    return true;
+  }
+
+  /**
    * Returns the implementation for JDBC. To prevent a commit after a failure, that implementation
    * closes the connection. A rollback alone would not be enough, because the application's later
    * statements would begin a new transaction, which could commit. However, a connection that the

@@ -113,7 +113,8 @@ public final class OutboxProducer<K, V> implements Producer<K, V> {
     Exception error = null;
     try {
       transaction.append(
-          ProducedEvent.of(record, key, value, timestamp, transaction, ownIds.keptId(record)));
+          ProducedEvent.of(
+              record, key, value, timestamp, transaction, ownIds.keptId(record, transaction)));
     } catch (SQLException | RuntimeException e) {
       preventCommit(e);
       error = failure(e);

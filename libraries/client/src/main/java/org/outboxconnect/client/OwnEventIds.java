@@ -38,12 +38,14 @@ final class OwnEventIds {
   }
 
   /** Returns the record's own event ID if it is kept, or null if the record gets a new one. */
-  @Nullable String keptId(ProducerRecord<?, ?> record) {
+  @Nullable String keptId(ProducerRecord<?, ?> record, CurrentTransaction transaction) {
     Header own = record.headers().lastHeader(HeaderNames.EVENT_ID);
     if (own == null || own.value() == null || own.value().length == 0) {
       return null;
     } else if (keeps == null) {
-      requireCopied(own, record.topic());
+      if (!ConsumedIds.contains(own.value())) {
+        refuseOrWarn(record.topic(), transaction);
+      }
       return null;
     } else if (keeps && RecordIds.uuid(own) == null && isFirstFor(record.topic())) {
       System.getLogger(OutboxProducer.class.getName())
@@ -55,16 +57,23 @@ final class OwnEventIds {
     return keeps ? textOf(own) : null;
   }
 
-  private static void requireCopied(Header id, String topic) {
-    if (!ConsumedIds.contains(id.value())) {
-      throw new InvalidEventException(
-          "%s sends to topic [%s] with a header eventId that does not come from a record that this thread is consuming. [Hint: if the ID identifies this event, set outbox.kafka.keep-event-id=true; if it is copied from another record, set it to false, which replaces the ID; without Spring, the producer setting is %s]"
-              .formatted(
-                  CallSites.current().orElse("A framework"),
-                  topic,
-                  OutboxProducer.KEEP_EVENT_ID_CONFIG),
-          null);
+  /** Refuses an ID of unknown meaning, unless that would lose the event without anyone noticing. */
+  private void refuseOrWarn(String topic, CurrentTransaction transaction) {
+    if (transaction.noticesFailure()) {
+      throw new InvalidEventException(describeUnknown(topic, ""), null);
+    } else if (isFirstFor(topic)) {
+      System.getLogger(OutboxProducer.class.getName())
+          .log(Level.WARNING, describeUnknown(topic, " It is replaced. This is logged once."));
     }
+  }
+
+  private static String describeUnknown(String topic, String consequence) {
+    return "%s sends to topic [%s] with a header eventId that does not come from a record that this thread is consuming.%s [Hint: if the ID identifies this event, set outbox.kafka.keep-event-id=true; if it is copied from another record, set it to false, which replaces the ID; without Spring, the producer setting is %s]"
+        .formatted(
+            CallSites.current().orElse("A framework"),
+            topic,
+            consequence,
+            OutboxProducer.KEEP_EVENT_ID_CONFIG);
   }
 
   private boolean isFirstFor(String topic) {

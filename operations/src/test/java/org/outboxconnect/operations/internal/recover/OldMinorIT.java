@@ -34,7 +34,7 @@ class OldMinorIT {
       Ctl ctl = Ctl.PLAIN.with("OUTBOXCTL_URL", url);
       assertThat(ctl.run("install", "--dry-run", "--relay=polling").exits(0).text())
           .doesNotContain("17.7");
-      assertThat(ctl.run("install", "--yes", "--name=billing").exits(0).err())
+      assertThat(ctl.run("install", "--yes", "--schema=public", "--name=billing").exits(0).err())
           .contains("17.6", "17.7");
       assertThat(ctl.run("doctor").exits(1).out()).contains("postgres-outdated", "17.7");
       sql.execute("SELECT outbox_write('order', 'a', 'Placed', '{}') FROM generate_series(1, 5)");

@@ -38,7 +38,7 @@ public record Problem(String key, String cause, String remedy) {
             key,
             "the worker has not replaced its reference to the config provider [%s], so the connection failed (SQLSTATE %s)"
                 .formatted(reference.group(1), state),
-            "add that provider to the worker's config.providers, as in worker.properties, and check that it has the value");
+            "add that provider to the worker's config.providers, as in worker.properties, and check that it has the value, and that its allowed.paths include the file");
       }
     }
     String cause = "%s (SQLSTATE %s)".formatted(failure.getMessage(), state);

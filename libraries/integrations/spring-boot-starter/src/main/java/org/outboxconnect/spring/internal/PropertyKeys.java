@@ -9,10 +9,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.outboxconnect.contract.internal.Nearest;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
 
 /**
  * The {@code outbox.*} keys that the properties classes of the starter and of the application
@@ -22,6 +24,14 @@ final class PropertyKeys {
 
   private static final String PREFIX = "outbox";
   private static final int MAX_DEPTH = 5;
+
+  /**
+   * Matches the likely guesses for {@code outbox.kafka.topics}. That key gets more care than the
+   * others, because without it a send that is rolled back reaches Kafka.
+   */
+  private static final Pattern MISPLACED_TOPICS =
+      Pattern.compile(
+          "outbox\\.(topics|kafka\\.producer\\.topics|kafka\\.topic-?names)(\\[\\d+])?");
 
   private record Key(ConfigurationPropertyName name, boolean isMap, boolean isOurs) {
 
@@ -71,8 +81,21 @@ final class PropertyKeys {
                     || (!key.isOurs && key.edits(name) == 0));
   }
 
-  /** Returns the starter's key of which the name is a near miss, if there is one. */
+  /**
+   * Returns the starter's key of which the name is a near miss, if there is one.
+   *
+   * @param name begins with {@code outbox} or with {@code spring.outbox}
+   */
   Optional<ConfigurationPropertyName> meantBy(ConfigurationPropertyName name) {
+    if (MISPLACED_TOPICS.matcher(name.toString()).matches()) {
+      return Optional.of(ConfigurationPropertyName.of("outbox.kafka.topics"));
+    } else if (!name.getElement(0, Form.UNIFORM).equals(PREFIX)) {
+      ConfigurationPropertyName unprefixed = name.subName(1);
+      return keys.stream()
+          .filter(key -> key.isOurs && key.edits(unprefixed) == 0)
+          .map(Key::name)
+          .findFirst();
+    }
     return keys.stream()
         .filter(key -> key.isOurs && key.isNear(name))
         .min(Comparator.comparingInt(key -> key.edits(name)))

@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
@@ -27,6 +28,8 @@ import org.springframework.core.env.PropertySource;
 public final class UnknownProperties implements BeanFactoryPostProcessor {
 
   private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("outbox");
+  private static final ConfigurationPropertyName WRONG_PREFIX =
+      ConfigurationPropertyName.of("spring.outbox");
   private static final Pattern OWN_GROUP =
       Pattern.compile(
           "outbox(listener|housekeeping|migrations|payloadstore|inbox|relay|kafkatopic|kafkaoutside).*");
@@ -47,7 +50,9 @@ public final class UnknownProperties implements BeanFactoryPostProcessor {
       seen.add(source);
       for (ConfigurationPropertyName name : undeclared(source, keys)) {
         Optional<ConfigurationPropertyName> meant = keys.meantBy(name);
-        meant.ifPresent(key -> requireSet(key, name, seen));
+        meant
+            .filter(key -> !hasValueOf(key, source.getConfigurationProperty(name)))
+            .ifPresent(key -> requireSet(key, name, seen));
         if (meant.isEmpty() && !isForAnotherProgram(source, name)) {
           unknown.add(name.toString());
         }
@@ -65,7 +70,8 @@ public final class UnknownProperties implements BeanFactoryPostProcessor {
       ConfigurationPropertySource source, PropertyKeys keys) {
     return source instanceof IterableConfigurationPropertySource names
         ? names.stream()
-            .filter(name -> PREFIX.isAncestorOf(name) && !keys.declares(name))
+            .filter(name -> PREFIX.isAncestorOf(name) || WRONG_PREFIX.isAncestorOf(name))
+            .filter(name -> !keys.declares(name))
             .filter(name -> !isEmpty(source, name))
             .toList()
         : List.of();
@@ -85,6 +91,15 @@ public final class UnknownProperties implements BeanFactoryPostProcessor {
           "The starter has no property [%1$s], and would run without %2$s. [Hint: rename it to %2$s; if it is your application's own property, also set %2$s in the same place]"
               .formatted(nearMiss, key));
     }
+  }
+
+  /**
+   * Whether the right key already has the near miss's value, as it does after {@code
+   * outbox.kafka.topics=${OUTBOX_TOPICS}}.
+   */
+  private boolean hasValueOf(ConfigurationPropertyName key, @Nullable ConfigurationProperty miss) {
+    return miss != null
+        && String.valueOf(miss.getValue()).equals(environment.getProperty(key.toString()));
   }
 
   private static boolean isSet(ConfigurationPropertySource source, ConfigurationPropertyName key) {

@@ -29,6 +29,10 @@ class UnknownPropertiesTest {
     "outbox.kafka.topcis, outbox.kafka.topics",
     "outbox.kafka-topics, outbox.kafka.topics",
     "OUTBOX_KAFKA_TOPIC, outbox.kafka.topics",
+    "outbox.topics, outbox.kafka.topics",
+    "outbox.kafka.producer.topics[0], outbox.kafka.topics",
+    "spring.outbox.kafka.topics, outbox.kafka.topics",
+    "spring.outbox.relay.enabled, outbox.relay.enabled",
     "outbox.relay.enable, outbox.relay.enabled",
     "outbox.tabel, outbox.table",
     "outbox.lock.aggregates, outbox.lock-aggregates",
@@ -67,6 +71,16 @@ class UnknownPropertiesTest {
       })
   void should_accept_a_right_or_an_unrelated_name(String name) {
     add(Map.of(name, "1"));
+
+    assertThatCode(this::check).doesNotThrowAnyException();
+  }
+
+  @Test
+  void should_accept_a_variable_that_the_right_key_refers_to() {
+    add(Map.of("OUTBOX_TOPICS", "orders"));
+    environment
+        .getPropertySources()
+        .addLast(new MapPropertySource("file", Map.of("outbox.kafka.topics", "${OUTBOX_TOPICS}")));
 
     assertThatCode(this::check).doesNotThrowAnyException();
   }

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
+import jakarta.servlet.http.HttpSession;
+import jakarta.servlet.http.HttpSessionEvent;
+import jakarta.servlet.http.HttpSessionListener;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -36,6 +39,7 @@ import org.outboxconnect.spring.it.Servers;
 import org.outboxconnect.stack.process.Wait;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.core.ConsumerFactory;
@@ -84,6 +88,16 @@ class DefaultSendsIT {
           };
       interceptors.addInterceptor(audit).addPathPatterns("/rejected");
     }
+
+    @Bean
+    HttpSessionListener logouts() {
+      return new HttpSessionListener() {
+        @Override
+        public void sessionDestroyed(HttpSessionEvent event) {
+          send("logout");
+        }
+      };
+    }
   }
 
   @RestController
@@ -94,7 +108,8 @@ class DefaultSendsIT {
     }
 
     @PostMapping("/rejected")
-    void reject() {
+    void reject(HttpSession session) {
+      session.invalidate();
       throw new UnsupportedOperationException();
     }
 
@@ -207,10 +222,12 @@ class DefaultSendsIT {
   }
 
   @Test
-  void should_store_a_send_whose_exception_spring_mvc_would_only_log() throws Exception {
+  void should_store_a_send_whose_exception_the_web_stack_would_only_log() throws Exception {
     assertThat(post("rejected")).isEqualTo(200);
 
-    assertThat(await(2)).extracting(ConsumerRecord::value).containsExactly("rejection", "audit");
+    assertThat(await(3))
+        .extracting(ConsumerRecord::value)
+        .containsExactly("logout", "rejection", "audit");
   }
 
   @Test
@@ -242,6 +259,15 @@ class DefaultSendsIT {
 
     inTransaction(status -> send("end"));
     assertThat(await(1)).extracting(ConsumerRecord::value).containsExactly("end");
+  }
+
+  @Test
+  void should_replace_an_event_id_whose_refusal_nobody_would_notice() {
+    String id = UUID.randomUUID().toString();
+
+    CompletableFuture.runAsync(() -> template.send(withId(TOPIC, "async", id)).join()).join();
+
+    assertThat(await(1).get(0).headers().lastHeader("eventId").value()).asString().isNotEqualTo(id);
   }
 
   private static int post(String path) throws Exception {

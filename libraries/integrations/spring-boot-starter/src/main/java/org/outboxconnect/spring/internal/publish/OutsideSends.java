@@ -63,7 +63,7 @@ final class OutsideSends {
    * refused, because no transaction could hold it. Neither is a send that follows a commit or
    * rollback, because the refusal could not undo that outcome.
    */
-  private static boolean isSafeToRefuse() {
+  static boolean isSafeToRefuse() {
     return TransactionTracker.all().allMatch(Tracked::isOpen)
         && !Requests.isSending()
         && SendCaller.getsException();

@@ -27,14 +27,16 @@ final class SendCaller {
   /**
    * Matches the methods that can keep an exception from the receiver: those of futures and reactive
    * streams, those that run callbacks after a commit or a request, Spring MVC's call of an
-   * exception handler, Spring Batch, and those that close the application. Schedulers, executors
-   * and listener containers need no entry, because their threads have no receiver.
+   * exception handler, Spring Batch, a servlet container that calls a listener, and those that
+   * close the application. Schedulers, executors and listener containers need no entry, because
+   * their threads have no receiver.
    */
   private static final Pattern BARRIER =
       Pattern.compile(
           """
           java\\.util\\.concurrent\\.(CompletableFuture|FutureTask|ForkJoinTask).* | reactor\\..*
-          | org\\.springframework\\.(scheduling|batch)\\..*
+          | org\\.springframework\\.(scheduling|batch|session)\\..*
+          | (org\\.apache\\.catalina|org\\.eclipse\\.jetty|io\\.undertow)\\..*
           | org\\.springframework\\.web\\.servlet\\..*\\.
             (triggerAfterCompletion|applyAfterConcurrentHandlingStarted|publishRequestHandledEvent|processHandlerException)
           | org\\.springframework\\.transaction\\..*\\.invokeAfter(Commit|Completion)

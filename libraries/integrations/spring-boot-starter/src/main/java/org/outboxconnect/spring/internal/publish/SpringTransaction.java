@@ -49,6 +49,11 @@ record SpringTransaction(Supplier<Outbox> outbox, OutsideSends outside)
     }
   }
 
+  @Override
+  public boolean noticesFailure() {
+    return writable().isPresent() || OutsideSends.isSafeToRefuse();
+  }
+
   private void noteOrder(String topic, @Nullable Tracked own) {
     if (TransactionTracker.all()
         .anyMatch(each -> !each.equals(own) && each.topics.contains(topic) && each.isOpen())) {
