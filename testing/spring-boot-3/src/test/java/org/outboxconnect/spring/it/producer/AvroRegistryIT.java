@@ -22,6 +22,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.kafka.core.KafkaTemplate;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Apicurio's serializer registers the schema, and puts its ID into a binary header. */
 @Tag("extended")
@@ -59,7 +60,9 @@ class AvroRegistryIT {
           "the registry",
           Duration.ofSeconds(90),
           () -> registry.logTail(50).contains("Listening on"));
-      app.getBean(KafkaTemplate.class).send("avro", "o-1", order).join();
+      app.getBean(TransactionTemplate.class)
+          .executeWithoutResult(
+              status -> app.getBean(KafkaTemplate.class).send("avro", "o-1", order).join());
 
       ConsumerRecord<byte[], byte[]> record = KafkaTemplateIT.read("avro", 1).get(0);
       deserializer.configure(client, false);

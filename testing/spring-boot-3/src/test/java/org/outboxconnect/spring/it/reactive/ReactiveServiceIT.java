@@ -272,7 +272,7 @@ class ReactiveServiceIT {
   }
 
   @Test
-  void should_lead_a_reactive_listener_to_the_safe_form(CapturedOutput log) {
+  void should_lead_a_reactive_listener_to_the_safe_form() {
     Map<String, Object> properties = shop.properties();
     properties.put("outbox.listener.auto-startup", false);
     properties.put("spring.data.jpa.repositories.enabled", false);
@@ -282,9 +282,8 @@ class ReactiveServiceIT {
         .hasStackTraceContaining("Do not block() on R2DBC work");
 
     Blocks.source = shop.database().dataSource();
-    Servers.start(Blocks.class, properties).close();
-
-    assertThat(log).contains("a retry can apply it twice");
+    assertThatThrownBy(() -> Servers.start(Blocks.class, properties))
+        .hasStackTraceContaining("a retry can apply it twice");
   }
 
   static UUID publish(ConfigurableApplicationContext app) {
