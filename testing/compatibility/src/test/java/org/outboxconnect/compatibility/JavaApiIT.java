@@ -50,7 +50,7 @@ class JavaApiIT {
           + "[not(scope) or scope='compile'][not(optional='true')][not(type)]/artifactId";
 
   private static final String ABSENT_LIBRARIES =
-      "(io.debezium|io.micrometer.tracing|org.aopalliance|org.hibernate|org.springframework|org.testcontainers|software.amazon)\\..*";
+      "(io.debezium|io.micrometer.tracing|org.aopalliance|org.hibernate|org.springframework|org.testcontainers|reactor|software.amazon)\\..*";
 
   private final Release release = Release.LATEST;
 

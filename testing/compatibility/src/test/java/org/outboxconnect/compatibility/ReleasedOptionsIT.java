@@ -32,6 +32,12 @@ class ReleasedOptionsIT {
   private static final Pattern WORDS =
       Pattern.compile(" +local (commands|flag_opts|arg_opts|\\w+_args)=([^#]*)(?:# (\\S+).*)?");
 
+  /** The unsafe defaults of the release, each of which has an upgrade step in the changelog. */
+  private static final Set<String> CHANGED_DEFAULTS =
+      Set.of(
+          "outbox.kafka.outside-transaction defaults to \"warn\"",
+          "outbox.strict defaults to false");
+
   private final Release release = Release.LATEST;
 
   @BeforeEach
@@ -57,6 +63,8 @@ class ReleasedOptionsIT {
     Set<String> released = starterProperties(release.jar(STARTER));
 
     assertThat(released).contains("outbox.housekeeping.retention defaults to \"7d\"");
+    assertThat(released).containsAll(CHANGED_DEFAULTS);
+    released.removeAll(CHANGED_DEFAULTS);
     assertKept(released, starterProperties(Current.jar(STARTER)));
   }
 
