@@ -1,28 +1,10 @@
 package org.outboxconnect.connect;
 
-import java.sql.Connection;
-import java.sql.SQLException;
-import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import org.apache.kafka.common.config.Config;
 import org.apache.kafka.common.config.ConfigDef;
-import org.apache.kafka.connect.connector.Task;
 import org.apache.kafka.connect.source.ExactlyOnceSupport;
-import org.apache.kafka.connect.source.SourceConnector;
-import org.jspecify.annotations.Nullable;
-import org.outboxconnect.connect.internal.MaskedErrors;
-import org.outboxconnect.connect.internal.cdc.CdcTask;
-import org.outboxconnect.connect.internal.cdc.CdcValidation;
-import org.outboxconnect.connect.internal.cdc.RecoveryWatch;
+import org.outboxconnect.connect.internal.cdc.SlotConnector;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
-import org.outboxconnect.connect.internal.delivery.RestartChannel;
-import org.outboxconnect.connect.internal.delivery.StandingRestart;
-import org.outboxconnect.contract.internal.Queries;
-import org.outboxconnect.relay.internal.engine.Ticker;
-import org.outboxconnect.smt.internal.plugin.PluginVersion;
-import org.outboxconnect.smt.internal.plugin.SingleRelease;
 
 /**
  * Relays outbox events from a replication slot. The WAL is decoded either by Debezium's PostgreSQL
@@ -30,7 +12,7 @@ import org.outboxconnect.smt.internal.plugin.SingleRelease;
  * connector itself chooses the settings that delivery depends on, checks the database, and decides
  * where streaming resumes after a restart.
  */
-public final class OutboxCdcSource extends SourceConnector {
+public final class OutboxCdcSource extends SlotConnector {
 
   static final String OVERVIEW_DOC =
       """
@@ -102,62 +84,8 @@ public final class OutboxCdcSource extends SourceConnector {
       `events-released-total`, `events-unspilled-total`, `events-parked-total` and `possible-gaps-total`.
       """;
 
-  private static final String IS_SLOT_ACTIVE =
-      "SELECT FROM pg_catalog.pg_replication_slots WHERE slot_name = ? AND active";
-
-  private static final int NETWORK_TIMEOUT_MILLIS = 30_000;
-
-  private volatile Map<String, String> taskSettings = Map.of();
-  private volatile @Nullable StandingRestart restart;
-  private @Nullable RecoveryWatch watch;
-  private @Nullable RestartChannel restarts;
-
   /** Called by Connect. */
   public OutboxCdcSource() {}
-
-  @Override
-  public void start(Map<String, String> settings) {
-    SingleRelease.require();
-    taskSettings = new HashMap<>(settings);
-    CdcConfig config = new CdcConfig(settings);
-    StandingRestart standing =
-        new StandingRestart(
-            String.valueOf(settings.get("name")),
-            Ticker.SYSTEM,
-            context::requestTaskReconfiguration,
-            tasks -> isSlotUnused(config));
-    restart = standing;
-    watch = RecoveryWatch.start(config, context().offsetStorageReader(), standing::restart);
-    restarts = new RestartChannel(settings, () -> CdcTask.connect(config));
-    restarts.listen(standing);
-  }
-
-  /** Whether no process is reading the slot. Empty if the database cannot be queried. */
-  private static Optional<Boolean> isSlotUnused(CdcConfig config) {
-    try (Connection connection = CdcTask.connect(config)) {
-      connection.setNetworkTimeout(Runnable::run, NETWORK_TIMEOUT_MILLIS);
-      return Optional.of(
-          Queries.query(connection, IS_SLOT_ACTIVE, row -> true, config.slot()).isEmpty());
-    } catch (SQLException | RuntimeException e) {
-      return Optional.empty();
-    }
-  }
-
-  /** Returns the settings of a single task, because a slot can have only one reader. */
-  @Override
-  public List<Map<String, String>> taskConfigs(int maxTasks) {
-    Map<String, String> task = new HashMap<>(taskSettings);
-    StandingRestart standing = restart;
-    if (standing != null) {
-      task.putAll(standing.settingsOfTasks(1));
-    }
-    return List.of(task);
-  }
-
-  @Override
-  public Config validate(Map<String, String> settings) {
-    return MaskedErrors.explain(CdcValidation.validate(settings), settings);
-  }
 
   @Override
   public ExactlyOnceSupport exactlyOnceSupport(Map<String, String> settings) {
@@ -165,27 +93,7 @@ public final class OutboxCdcSource extends SourceConnector {
   }
 
   @Override
-  public void stop() {
-    if (watch != null) {
-      watch.close();
-    }
-    if (restarts != null) {
-      restarts.close();
-    }
-  }
-
-  @Override
-  public Class<? extends Task> taskClass() {
-    return CdcTask.class;
-  }
-
-  @Override
   public ConfigDef config() {
     return CdcConfig.definition();
-  }
-
-  @Override
-  public String version() {
-    return PluginVersion.current();
   }
 }

@@ -54,6 +54,10 @@ class ConnectorPresetsPageTest {
       ## One table
 
       `outbox-one-table.json` is the connector of [the one-table setup](../guides/one-table.md). It differs from
+      `outbox-cdc.json` only in these keys.
+
+      %s
+      `outbox-one-table-debezium.json` is for platforms that run only Debezium's own class. It differs from
       `outbox-debezium.json` only in these keys.
 
       %s
@@ -97,19 +101,24 @@ class ConnectorPresetsPageTest {
         REASONS,
         table(cdcValues(base), ShippedFiles.texts(reasons.path("cdc"))),
         table(debezium, ShippedFiles.texts(reasons.path("debezium"))),
-        table(oneTableValues(), ShippedFiles.texts(reasons.path("one-table"))),
+        table(
+            differences("outbox-one-table.json", "outbox-cdc.json"),
+            ShippedFiles.texts(reasons.path("one-table"))),
+        table(
+            differences("outbox-one-table-debezium.json", "outbox-debezium.json"),
+            ShippedFiles.texts(reasons.path("one-table-debezium"))),
         String.join(", ", shared),
         table(own, pollingReasons));
   }
 
-  /** The value cell of each key in which the one-table preset differs from Debezium's. */
-  private static Map<String, String> oneTableValues() throws IOException {
-    Map<String, String> debezium = settings("outbox-debezium.json");
-    Map<String, String> oneTable = settings("outbox-one-table.json");
+  /** The value cell of each key in which a file differs from another. */
+  private static Map<String, String> differences(String file, String other) throws IOException {
+    Map<String, String> base = settings(other);
+    Map<String, String> own = settings(file);
     Map<String, String> cells = new HashMap<>();
-    debezium.keySet().forEach(key -> cells.put(key, "Not set"));
-    oneTable.forEach((key, value) -> cells.put(key, code(value)));
-    cells.keySet().removeIf(key -> Objects.equals(debezium.get(key), oneTable.get(key)));
+    base.keySet().forEach(key -> cells.put(key, "Not set"));
+    own.forEach((key, value) -> cells.put(key, code(value)));
+    cells.keySet().removeIf(key -> Objects.equals(base.get(key), own.get(key)));
     return cells;
   }
 

@@ -64,7 +64,7 @@ class FirstHeartbeatIT {
   }
 
   private void configure(PostgresServer server, String database) throws Exception {
-    settings.putAll(ShippedFiles.connectorConfig("outbox-one-table.json"));
+    settings.putAll(ShippedFiles.connectorConfig("outbox-one-table-debezium.json"));
     settings.put("name", "outbox");
     settings.put("database.hostname", server.host());
     settings.put("database.port", Integer.toString(server.port()));

@@ -95,6 +95,10 @@ debezium:
     `table.json.payload.null.behavior=optional_bytes` keep empty arrays and nulls.
   transforms.outbox.table.op.invalid.behavior: Updating an event is a mistake. The default only logs and drops the update.
 one-table:
+  connector.class: Runs Debezium's task from the slot's own position, and needs only the publication and the slot. It has [the keys of `OutboxCdcSource`](OutboxCdcSource.md), except those for the direct reader, probes and timestamps.
+  transforms.guard.on.violation: There is no table in which to park an event. The alternative is `quarantine`.
+one-table-debezium:
+  table.include.list: Keeps Debezium from reading the definitions of other tables, some of which fail its task. **Name each of your outbox tables here,** because Debezium silently skips the others.
   heartbeat.action.query: Writes a logical decoding message, which advances an idle slot without a heartbeat table. The message must be transactional, or Debezium can stall after a restart. [Other connectors of the database must exclude it](../guides/one-table.md#other-connectors-on-the-database).
   table.exclude.list: There is no heartbeat table to exclude.
 

@@ -17,6 +17,7 @@ import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.config.Remedies;
 import org.outboxconnect.connect.internal.cdc.postgres.CdcConnection;
+import org.outboxconnect.connect.internal.cdc.postgres.OneTableDatabase;
 import org.outboxconnect.connect.internal.cdc.postgres.PostgresCdcStore;
 import org.outboxconnect.connect.internal.cdc.postgres.QuarantinedEvents;
 import org.outboxconnect.connect.internal.cdc.reader.DebeziumStream;
@@ -37,9 +38,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The task of {@code OutboxCdcSource}. It runs a {@link Relay}, which reads the slot, and gives
- * that relay access to the Connect worker and to PostgreSQL. Connect stores this class's name in
- * each task's configuration, so the class must not be renamed or moved to another package.
+ * The task of {@code OutboxCdcSource} and {@code OneTableOutboxSource}. It runs a {@link Relay},
+ * which reads the slot, and gives that relay access to the Connect worker and to PostgreSQL.
+ * Connect stores this class's name in each task's configuration, so the class must not be renamed
+ * or moved to another package.
  */
 public final class CdcTask extends SourceTask {
 
@@ -76,7 +78,6 @@ public final class CdcTask extends SourceTask {
     }
     Map<String, String> settings = CdcValidation.withPossiblePolicy(given);
     config = new CdcConfig(settings);
-    PostgresCdcStore.Reader reader = reader();
     TaskMetrics.register(progress.counters, context);
     Connections connections = () -> connect(config);
     Feedback feedback = Feedback.of(new Reports(connections, config.slot()), restarts);
@@ -86,25 +87,38 @@ public final class CdcTask extends SourceTask {
         worker.start(
             new WorkerSetup.Task(settings, 0, context), events.inspector, events, feedback);
     delivery = started;
-    Relay created =
-        events.start(
-            started,
-            new TaskServices(
-                config,
-                () -> new PostgresCdcStore(config, reader),
-                this::storedOffset,
-                BackgroundJob::newThread,
-                Ticker.SYSTEM,
-                started.gate(),
-                progress,
-                events.parking(started, progress.parking)));
+    TaskServices services =
+        new TaskServices(
+            config,
+            this::storedOffset,
+            BackgroundJob::newThread,
+            Ticker.SYSTEM,
+            started.gate(),
+            progress,
+            events.parking(started, progress.parking));
+    Relay created = events.start(started, services, sessions(services));
     ConnectorModel connector = new ConnectorModel(config.given());
     GuardHost.setForThread(
         new GuardHost(
             connector.parks(),
-            new QuarantinedEvents(config)::keep,
+            config.isOneTable() ? row -> {} : new QuarantinedEvents(config)::keep,
             new Remedies(connector).afterViolation()));
     created.connect();
+  }
+
+  private SlotSession.Opener sessions(TaskServices services) {
+    if (config.isOneTable()) {
+      boolean fast = FastPath.isUsable(config);
+      return () ->
+          new OneTableSession(
+              services,
+              new OneTableDatabase(
+                  config,
+                  (database, origin) ->
+                      DebeziumStream.start(config, fast, context, database, origin)));
+    }
+    PostgresCdcStore.Reader reader = reader();
+    return () -> new Session(services, new PostgresCdcStore(config, reader));
   }
 
   private PostgresCdcStore.Reader reader() {

@@ -18,6 +18,7 @@ import org.outboxconnect.connect.internal.cdc.config.OwnedSettings;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.postgres.CdcConnection;
 import org.outboxconnect.connect.internal.cdc.postgres.DatabaseCheck;
+import org.outboxconnect.connect.internal.cdc.postgres.OneTableCheck;
 import org.outboxconnect.connect.internal.cdc.reader.DebeziumStream;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.records.internal.guard.UnknownKeys;
@@ -41,6 +42,12 @@ public final class CdcValidation {
    */
   public static Config validate(Map<String, String> settings) {
     Map<String, ConfigValue> values = CdcConfig.definition().validateAll(settings);
+    if (new ConnectorModel(settings).isOneTable()) {
+      Set<String> own = CdcConfig.oneTableDefinition().names();
+      values
+          .values()
+          .removeIf(each -> !own.contains(each.name()) && each.errorMessages().isEmpty());
+    }
     try {
       SingleRelease.require();
       JdbcDriver.require();
@@ -136,6 +143,9 @@ public final class CdcValidation {
 
   private static List<Problem> databaseProblems(CdcConfig config) {
     try (CdcConnection database = CdcConnection.open(config)) {
+      if (config.isOneTable()) {
+        return oneTableProblems(OneTableCheck.of(database, config), config);
+      }
       DatabaseCheck check = DatabaseCheck.of(database, config);
       List<Problem> problems = new ArrayList<>(check.problems);
       problems.remove(DatabaseCheck.tooOldToPark(policyKey(config)));
@@ -147,6 +157,13 @@ public final class CdcValidation {
     } catch (SQLException e) {
       return List.of(Problem.of(e, config));
     }
+  }
+
+  private static List<Problem> oneTableProblems(OneTableCheck check, CdcConfig config) {
+    List<Problem> problems = new ArrayList<>(check.blocker().stream().toList());
+    problems.addAll(check.omissions());
+    problems.addAll(OwnedSettings.filterProblems(config.given(), check.outboxes()));
+    return problems;
   }
 
   /**

@@ -37,8 +37,8 @@ final class Progress {
           counters.counter("events-parked-total", "Times that a held event was parked"));
   final LongAdder unspilled =
       counters.counter("events-unspilled-total", "Spilled events that were read and deleted");
-  private final LongAdder gapCount =
-      counters.counter("possible-gaps-total", "Possible gaps that outbox_status has shown");
+  final LongAdder gapCount =
+      counters.counter("possible-gaps-total", "Possible gaps that the task has found");
 
   /**
    * The position of the last record handed to the task's send queue, the {@code SendGate}. The task

@@ -14,7 +14,9 @@ import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.postgres.CdcConnection;
 import org.outboxconnect.connect.internal.cdc.postgres.DatabaseCheck;
 import org.outboxconnect.connect.internal.cdc.postgres.Failures;
+import org.outboxconnect.connect.internal.cdc.postgres.OneTableCheck;
 import org.outboxconnect.contract.internal.Daemons;
+import org.outboxconnect.contract.internal.postgresql.GapNotes;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -69,6 +71,7 @@ public final class RecoveryWatch implements AutoCloseable {
   private final ScheduledExecutorService thread;
   private @Nullable CdcConnection database;
   private @Nullable Problem blockedBy;
+  private @Nullable GapNotes notes;
   private int rejectedLogins;
   private @Nullable Map<String, Object> lastOffset;
 
@@ -102,9 +105,13 @@ public final class RecoveryWatch implements AutoCloseable {
         database = CdcConnection.open(config);
       }
       CdcConnection connection = database;
-      connection
-          .unlessLocked(() -> DatabaseCheck.of(connection, config))
-          .ifPresent(checked -> update(checked.problems.stream().findFirst().orElse(null)));
+      if (config.isOneTable()) {
+        update(OneTableCheck.of(connection, config));
+      } else {
+        connection
+            .unlessLocked(() -> DatabaseCheck.of(connection, config))
+            .ifPresent(checked -> update(checked.problems.stream().findFirst().orElse(null)));
+      }
     } catch (SQLException | RuntimeException e) {
       LOG.debug("Cannot check {}", config.address(), e);
       isTokenRejected = e instanceof JdbcDriver.RejectedToken;
@@ -136,6 +143,22 @@ public final class RecoveryWatch implements AutoCloseable {
     } catch (RuntimeException e) {
       LOG.debug("Cannot check the progress of slot [{}]", config.slot(), e);
     }
+  }
+
+  /**
+   * Also restarts the task after the repair has replaced the slot. The old slot may have passed the
+   * checks, although it could not be decoded.
+   */
+  private void update(OneTableCheck checked) {
+    GapNotes earlier = notes;
+    notes = checked.notes();
+    if (blockedBy == null
+        && earlier != null
+        && !Objects.equals(earlier.replacedSlotAt(), checked.notes().replacedSlotAt())) {
+      LOG.info("Slot [{}] has been replaced. Restarting the task", config.slot());
+      restartTask.run(checked.blocker().isEmpty());
+    }
+    update(checked.blocker().orElse(null));
   }
 
   private void update(@Nullable Problem problem) {

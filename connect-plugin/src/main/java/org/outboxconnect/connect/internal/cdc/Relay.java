@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Reads records from the slot and adds them to the task's gate. The <i>gate</i> is the {@code
  * SendGate}, which queues records until Connect takes them. The reading is done by a {@link
- * Session}, which lasts for one connection to the slot. After each failure, this class decides
+ * SlotSession}, which lasts for one connection to the slot. After each failure, this class decides
  * whether to open a new session or to fail the task. This class does no I/O of its own, and starts
  * no thread.
  */
@@ -40,16 +40,18 @@ final class Relay {
   }
 
   private final TaskServices services;
+  private final SlotSession.Opener opener;
   private final CdcConfig config;
   private final Ticker ticker;
-  private volatile @Nullable Session session;
+  private volatile @Nullable SlotSession session;
   private Receipt lastReceipt = Receipt.NOTHING;
   private Duration backoff = FIRST_BACKOFF;
   private long nextAttempt;
   private @Nullable Long blockedSince;
   private String lastFailure = "";
 
-  Relay(TaskServices services) {
+  Relay(TaskServices services, SlotSession.Opener opener) {
+    this.opener = opener;
     this.services = services;
     this.config = services.config();
     this.ticker = services.ticker();
@@ -61,7 +63,7 @@ final class Relay {
    * returns without adding any. Call it when the gate is empty.
    */
   void fillGate(Admission admission) throws InterruptedException {
-    Session current = session;
+    SlotSession current = session;
     if (current == null) {
       // Reconnect only when the backoff is over and Kafka has acknowledged the previous session's
       // records. The next session resumes from the offset that Connect has stored, and that offset
@@ -100,7 +102,7 @@ final class Relay {
    */
   void connect() {
     try {
-      Session opened = new Session(services);
+      SlotSession opened = opener.open();
       session = opened;
       opened.start();
       services.progress().sessions.increment();
@@ -113,7 +115,7 @@ final class Relay {
   }
 
   private void retryOrFail(Exception failure) {
-    Session failed = session;
+    SlotSession failed = session;
     session = null;
     if (failed != null) {
       failed.abort(failure);
@@ -170,14 +172,14 @@ final class Relay {
    * has stored offsets.
    */
   void commit() {
-    Session current = session;
+    SlotSession current = session;
     if (current != null) {
       current.commit();
     }
   }
 
   Observation.Parking parkingOf(SourceRecord record) {
-    Session current = session;
+    SlotSession current = session;
     return current == null ? Observation.Parking.FINAL : current.parkingOf(record);
   }
 
@@ -188,14 +190,14 @@ final class Relay {
    * same record again.
    */
   void park(SourceRecord record, Culprit culprit) {
-    Session current = session;
+    SlotSession current = session;
     if (current != null) {
       current.park(record, culprit);
     }
   }
 
   void close() {
-    Session current = session;
+    SlotSession current = session;
     session = null;
     if (current != null) {
       current.close();

@@ -78,8 +78,8 @@ final class RelaySource implements EventSource {
   }
 
   /** Creates and returns the relay. The relay has not connected to the database yet. */
-  Relay start(Delivery delivery, TaskServices services) {
-    Relay relay = new Relay(services);
+  Relay start(Delivery delivery, TaskServices services, SlotSession.Opener sessions) {
+    Relay relay = new Relay(services, sessions);
     running = new Running(delivery, services, relay);
     return relay;
   }

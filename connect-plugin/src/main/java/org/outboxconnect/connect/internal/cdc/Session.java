@@ -53,7 +53,7 @@ import org.slf4j.LoggerFactory;
  *       is lost.
  * </ul>
  */
-final class Session implements AutoCloseable {
+final class Session implements SlotSession {
 
   private static final Logger LOG = LoggerFactory.getLogger(Session.class);
 
@@ -90,13 +90,15 @@ final class Session implements AutoCloseable {
   private @Nullable SpilledStream spilled;
   private long startLsn;
 
-  /** Connects to the database. */
-  Session(TaskServices services) throws SQLException {
+  /**
+   * @param store a new connection to the database, which the session closes
+   */
+  Session(TaskServices services, CdcStore store) {
     this.services = services;
     this.config = services.config();
     this.progress = services.progress();
     progress.flags.forgetHeld();
-    this.store = services.database().connect();
+    this.store = store;
     this.fallback = new FallbackRows(store, services.ticker());
     this.heartbeats = new Heartbeats(config.heartbeatInterval(), services.ticker());
     this.checks = new BackgroundJob(services.threads().apply("outbox-heartbeat-" + config.slot()));
@@ -105,7 +107,8 @@ final class Session implements AutoCloseable {
   }
 
   /** Decides where to resume, and starts streaming. */
-  void start() throws SQLException, InterruptedException {
+  @Override
+  public void start() throws SQLException, InterruptedException {
     Findings checked = store.register();
     findings = checked;
     store.probes().beginRound();
@@ -204,7 +207,8 @@ final class Session implements AutoCloseable {
    * to the task's send queue, the {@code SendGate}, and calls {@link #sent}. Only this method
    * requests heartbeats, so none are written while Connect does not poll the task.
    */
-  List<SourceRecord> poll() throws SQLException, InterruptedException {
+  @Override
+  public List<SourceRecord> poll() throws SQLException, InterruptedException {
     store.throwIfShutDown();
     checks.throwIfFailed();
     confirmations.throwIfFailed();
@@ -235,7 +239,8 @@ final class Session implements AutoCloseable {
    * session deletes it from that table only after Kafka has acknowledged it. Likewise, a heartbeat
    * counts as delivered only after its acknowledgment.
    */
-  void sent(List<SourceRecord> records, Receipt receipt) {
+  @Override
+  public void sent(List<SourceRecord> records, Receipt receipt) {
     for (SourceRecord record : records) {
       if (record instanceof Flag.FlaggedRecord flagged) {
         progress.flags.add(flagged.flag, receipt.upTo(record));
@@ -306,12 +311,14 @@ final class Session implements AutoCloseable {
     progress.fallbackRows.add(fallback.deleteDelivered(progress.flags));
   }
 
-  Observation.Parking parkingOf(SourceRecord record) {
+  @Override
+  public Observation.Parking parkingOf(SourceRecord record) {
     return holding == null ? Observation.Parking.FINAL : holding.parkingOf(record);
   }
 
   /** Parks a record that has caused the task to fail. Call it only before {@link #close}. */
-  void park(SourceRecord record, Culprit culprit) {
+  @Override
+  public void park(SourceRecord record, Culprit culprit) {
     try {
       requireNonNull(holding).park(record, culprit);
     } catch (SQLException e) {
@@ -321,8 +328,8 @@ final class Session implements AutoCloseable {
     }
   }
 
-  /** Confirms the stored offset in the background. Call it when Connect has stored offsets. */
-  void commit() {
+  @Override
+  public void commit() {
     confirmations.request(this::confirm);
   }
 
@@ -346,11 +353,8 @@ final class Session implements AutoCloseable {
     }
   }
 
-  /**
-   * Ends the session after a failure. Unlike {@link #close}, this method confirms no further offset
-   * to the slot.
-   */
-  void abort(Exception failure) {
+  @Override
+  public void abort(Exception failure) {
     mayConfirm = false;
     try (store) {
       boolean isUndecodable =

@@ -1,6 +1,5 @@
 package org.outboxconnect.connect.internal.cdc;
 
-import java.sql.SQLException;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -8,7 +7,6 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.hold.Parking;
-import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.delivery.SendGate;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
@@ -25,19 +23,9 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  */
 record TaskServices(
     CdcConfig config,
-    Database database,
     Supplier<Position> storedOffset,
     Function<String, ExecutorService> threads,
     Ticker ticker,
     SendGate gate,
     Progress progress,
-    @Nullable Parking parking) {
-
-  /**
-   * Opens connections to the configured address of the PostgreSQL primary. Two connections to that
-   * address may reach different servers, for example if a failover happens between them.
-   */
-  interface Database {
-    CdcStore connect() throws SQLException;
-  }
-}
+    @Nullable Parking parking) {}

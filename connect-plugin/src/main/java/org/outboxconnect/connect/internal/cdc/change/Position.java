@@ -89,6 +89,7 @@ public final class Position extends AbstractMap<String, Object> {
 
   private final @Nullable Origin origin;
   private volatile Map<String, Long> lastHeld = Map.of();
+  private volatile Map<String, Long> gap = Map.of();
   private volatile @Nullable Set<Map.Entry<String, Object>> entries;
 
   private Position(
@@ -256,6 +257,20 @@ public final class Position extends AbstractMap<String, Object> {
     entries = null;
   }
 
+  /**
+   * Adds the entries of a possible gap to the offset. Call this method before Connect gets the
+   * record.
+   */
+  public void keepGap(Map<String, Long> entriesOfGap) {
+    gap = entriesOfGap;
+    entries = null;
+  }
+
+  /** Whether this change belongs to the same transaction as the other. */
+  public boolean sharesTransactionWith(Position other) {
+    return isIn(other.transaction);
+  }
+
   /** The sequence number that {@link #relyOnHeld} has noted for an installation, or 0. */
   public long lastHeld(String installation) {
     return number(this, LAST_HELD + installation);
@@ -328,6 +343,7 @@ public final class Position extends AbstractMap<String, Object> {
       offset.put(OWN_MESSAGE, true);
     }
     lastHeld.forEach((installation, sequence) -> offset.put(LAST_HELD + installation, sequence));
+    offset.putAll(gap);
     return offset;
   }
 }

@@ -2,8 +2,11 @@ package org.outboxconnect.connect.internal.cdc.config;
 
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.Set;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.Importance;
@@ -27,7 +30,7 @@ public final class CdcConfig {
   public static final String USER = "database.user";
   public static final String PASSWORD = "database.password";
   public static final String CONNECTION_FACTORY = "database.connection.factory.class";
-  static final String SLOT = "slot.name";
+  public static final String SLOT = "slot.name";
   public static final String PUBLICATION = "publication.name";
   static final String MAX_BACKOFF = "retriable.restart.connector.wait.ms";
   static final String HEARTBEAT_INTERVAL = "heartbeat.interval.ms";
@@ -81,7 +84,7 @@ public final class CdcConfig {
         ConfigDef.Type.STRING,
         REQUIRED,
         text,
-        "Login role with REPLICATION, a member of the outbox's relay role.");
+        "Login role with REPLICATION. In the full installation, it is a member of the outbox's relay role.");
     database.add(
         PASSWORD,
         ConfigDef.Type.PASSWORD,
@@ -96,7 +99,7 @@ public final class CdcConfig {
         matching(
             "[^A-Z\\s,'\"\\\\]+",
             "a name without capitals, whitespace, commas, quotes or backslashes, because Debezium sends it unquoted"),
-        "Publication of the outboxes and heartbeats.");
+        "Publication of the outboxes, and in the full installation also of the heartbeats.");
     database.add(
         TOPIC_PREFIX,
         ConfigDef.Type.STRING,
@@ -116,7 +119,7 @@ public final class CdcConfig {
         ConfigDef.Type.INT,
         5_000,
         Range.atLeast(100),
-        "How often the connector repeats its checks and writes a heartbeat row. A value above 10000 counts as 10000, because the status, the alerts and the safety copies measure the delay by heartbeats.");
+        "How often the connector repeats its checks and writes a heartbeat. A value above 10000 counts as 10000, because the status, the alerts and the safety copies measure the delay by heartbeats.");
     tuning.add(
         STATUS_INTERVAL,
         ConfigDef.Type.INT,
@@ -169,6 +172,17 @@ public final class CdcConfig {
 
     OwnedSettings.addTo(new Group(database.keys, "Owned by the connector", Importance.LOW));
     return SendTimes.addTo(database.keys);
+  }
+
+  /** Returns the definition without the keys that only the full installation can use. */
+  public static ConfigDef oneTableDefinition() {
+    ConfigDef keys = new ConfigDef();
+    Set<String> omitted = new HashSet<>(SendTimes.addTo(new ConfigDef()).names());
+    omitted.addAll(List.of(READER, PROBES, ChainProbe.ENABLED_KEY));
+    definition().configKeys().values().stream()
+        .filter(key -> !omitted.contains(key.name))
+        .forEach(keys::define);
+    return keys;
   }
 
   /** Adds keys to one group of a definition. */
@@ -276,6 +290,11 @@ public final class CdcConfig {
 
   public Duration maxBackoff() {
     return Duration.ofMillis(parsed.getLong(MAX_BACKOFF));
+  }
+
+  /** Whether the settings are those of {@code OneTableOutboxSource}. */
+  public boolean isOneTable() {
+    return new ConnectorModel(given).isOneTable();
   }
 
   public boolean isDirect() {

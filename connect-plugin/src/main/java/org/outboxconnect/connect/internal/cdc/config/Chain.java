@@ -68,7 +68,8 @@ public final class Chain {
           new Problem(
               KEY,
               "no SMT routes events to their topics",
-              "copy the transforms and predicates of outbox-cdc.json"));
+              "copy the transforms and predicates of "
+                  + (connector.isOneTable() ? "outbox-one-table.json" : "outbox-cdc.json")));
     }
     // Check the order of the SMTs. OutboxGuard and OutboxHeaders read the same row, so either may
     // come first.

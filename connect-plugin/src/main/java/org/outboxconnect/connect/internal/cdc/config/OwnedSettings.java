@@ -7,6 +7,7 @@ import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 import org.apache.kafka.common.config.ConfigDef;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.contract.internal.postgresql.OneTable;
 
 /**
  * The settings that the CDC connector controls itself, because delivery depends on them. This class
@@ -80,11 +81,16 @@ public final class OwnedSettings {
     settings.keySet().removeIf(IGNORED.asMatchPredicate());
     OWNED.forEach(owned -> settings.put(owned.key, owned.value));
     settings.remove("slot.stream.params");
+    boolean isOneTable = new ConnectorModel(settings).isOneTable();
     settings.put(
         "connector.class",
         CdcConfig.DEBEZIUM_CONNECTOR); // Debezium selects its service providers by this class name.
-    settings.merge(
-        MESSAGE_PREFIXES, "outbox\\..*", (own, ours) -> own.isBlank() ? ours : own + "," + ours);
+    if (isOneTable) {
+      settings.put(MESSAGE_PREFIXES, OneTable.HEARTBEAT_PREFIX);
+    } else {
+      settings.merge(
+          MESSAGE_PREFIXES, "outbox\\..*", (own, ours) -> own.isBlank() ? ours : own + "," + ours);
+    }
     // Turn Debezium's own heartbeats off. Connect would store their offsets, and those offsets name
     // no transaction. The task could not verify such an offset before resuming at it, because the
     // task verifies an offset by looking for the offset's transaction in the slot (see the class
@@ -121,6 +127,30 @@ public final class OwnedSettings {
                     "remove it; the publication's column list selects columns"));
           }
         });
+    if (new ConnectorModel(settings).isOneTable()) {
+      problems.addAll(needingFullInstallation(new ConnectorModel(settings)));
+    }
+    return problems;
+  }
+
+  private static List<Problem> needingFullInstallation(ConnectorModel connector) {
+    String remedy = "remove it, or move to the full installation";
+    List<Problem> problems = new ArrayList<>();
+    if (CdcConfig.isDirect(connector.settings())) {
+      problems.add(new Problem("reader", "the one-table setup has only Debezium's reader", remedy));
+    }
+    if (connector.setting("exactly.once.support", "").equalsIgnoreCase("required")) {
+      problems.add(
+          new Problem(
+              "exactly.once.support",
+              "after a restart, this connector sends again what the slot has not confirmed",
+              remedy));
+    }
+    if (connector.transform("OutboxMessage").isPresent()) {
+      problems.add(
+          new Problem(
+              "transforms", "the one-table setup relays no messages for OutboxMessage", remedy));
+    }
     return problems;
   }
 

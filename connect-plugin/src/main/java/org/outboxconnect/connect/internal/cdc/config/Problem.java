@@ -63,15 +63,20 @@ public record Problem(String key, String cause, String remedy) {
           new Problem(
               CdcConfig.PASSWORD,
               cause,
-              "check the role, and that its password file has no trailing newline; to set a new password, put it into OUTBOX_DB_PASSWORD and run outboxctl install");
+              "check the role, and that its password file has no trailing newline"
+                  + (config.isOneTable()
+                      ? ""
+                      : "; to set a new password, put it into OUTBOX_DB_PASSWORD and run outboxctl install"));
       case "28000" -> new Problem(CdcConfig.USER, cause, "check the role and pg_hba.conf");
       case "3D000" -> new Problem(CdcConfig.DATABASE, cause, "check the database name");
       case "42501" ->
           new Problem(
               CdcConfig.USER,
               cause,
-              "give the login role REPLICATION and %s, and run schema/admin/1_roles.sql for each outbox"
-                  .formatted(Installations.role("relay")));
+              config.isOneTable()
+                  ? "give the login role REPLICATION, CONNECT on the database, and EXECUTE on pg_logical_emit_message"
+                  : "give the login role REPLICATION and %s, and run schema/admin/1_roles.sql for each outbox"
+                      .formatted(Installations.role("relay")));
       default -> ofConnection(cause, config);
     };
   }

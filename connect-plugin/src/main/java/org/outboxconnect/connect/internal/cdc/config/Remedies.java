@@ -11,6 +11,10 @@ public record Remedies(ConnectorModel connector) {
   /** Returns the advice for an event that violates a rule, as an imperative clause. */
   public String afterViolation() {
     String name = connector.setting("name", "");
+    if (connector.isOneTable()) {
+      return "set %s=quarantine until the event has passed, but first raise payload.max.bytes for an event that exceeds it, or its payload is lost"
+          .formatted(policyKey());
+    }
     return "run `outboxctl install --set %s=%s%s`%s"
         .formatted(
             policyKey(),
@@ -27,6 +31,8 @@ public record Remedies(ConnectorModel connector) {
   public String afterRefusal() {
     if (connector.parks()) {
       return "The event is parked, and the connector restarts the task. [Hint: see outboxctl parked list; if this error stays, restart the task]";
+    } else if (connector.isOneTable()) {
+      return "No later event was sent. [Hint: change the topic's settings and restart the task; for a large event, raise max.message.bytes (above 1 MiB, also producer.override.max.request.size)]";
     }
     return "No later event was sent. [Hint: change the topic's settings and restart the task; for a large event, raise max.message.bytes (above 1 MiB, also producer.override.max.request.size). To get past this event, %s]"
         .formatted(

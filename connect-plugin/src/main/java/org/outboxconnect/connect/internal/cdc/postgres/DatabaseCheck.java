@@ -73,15 +73,7 @@ public final class DatabaseCheck {
    *     a failure that can be retried, because it may be promoted at any moment.
    */
   public static DatabaseCheck of(CdcConnection database, CdcConfig config) throws SQLException {
-    String server = database.one(SERVER, row -> row.getString(1));
-    if (server.equals("standby")) {
-      throw new SQLException("The server is a standby, but the relay needs the primary", "25006");
-    } else if (server.equals("role")) {
-      // The connector's role lacks the attribute REPLICATION. It may still be allowed to replicate,
-      // because managed database services grant that privilege through membership in another role.
-      // So test the privilege by opening a replication connection.
-      CdcConnection.tryReplication(config);
-    }
+    requireReplicatingPrimary(database, config);
     DatabaseCheck findings = new DatabaseCheck();
     database.findInstallations();
     for (String installation : database.installations()) {
@@ -102,6 +94,20 @@ public final class DatabaseCheck {
       findings.requireHeldTables(database, connector.ruleKey("on.violation"));
     }
     return findings;
+  }
+
+  /** Throws unless the server is a primary, and the role may open a replication connection. */
+  static void requireReplicatingPrimary(CdcConnection database, CdcConfig config)
+      throws SQLException {
+    String server = database.one(SERVER, row -> row.getString(1));
+    if (server.equals("standby")) {
+      throw new SQLException("The server is a standby, but the relay needs the primary", "25006");
+    } else if (server.equals("role")) {
+      // The connector's role lacks the attribute REPLICATION. It may still be allowed to replicate,
+      // because managed database services grant that privilege through membership in another role.
+      // So test the privilege by opening a replication connection.
+      CdcConnection.tryReplication(config);
+    }
   }
 
   private void requireHeldTables(CdcConnection database, String key) throws SQLException {

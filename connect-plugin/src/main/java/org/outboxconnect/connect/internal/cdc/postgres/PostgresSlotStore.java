@@ -47,6 +47,11 @@ final class PostgresSlotStore implements SlotStore {
 
   @Override
   public long idlePosition() throws SQLException {
+    return idlePosition(database, config);
+  }
+
+  /** Returns the slot's confirmed LSN, and throws if another process is reading the slot. */
+  static long idlePosition(CdcConnection database, CdcConfig config) throws SQLException {
     List<Long> position =
         database.query(
             "SELECT confirmed_flush_lsn - '0/0' FROM pg_replication_slots WHERE slot_name = ?::name AND NOT active",

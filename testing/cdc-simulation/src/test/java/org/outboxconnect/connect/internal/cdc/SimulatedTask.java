@@ -31,18 +31,16 @@ public final class SimulatedTask {
     this.source = new RelaySource(config);
     this.delivery =
         surroundings.start(new ConnectorModel(config.given()), source.inspector, source);
-    this.relay =
-        source.start(
-            delivery,
-            new TaskServices(
-                config,
-                database::get,
-                storedOffset,
-                name -> threads.get(),
-                ticker,
-                delivery.gate(),
-                progress,
-                source.parking(delivery, progress.parking)));
+    TaskServices services =
+        new TaskServices(
+            config,
+            storedOffset,
+            name -> threads.get(),
+            ticker,
+            delivery.gate(),
+            progress,
+            source.parking(delivery, progress.parking));
+    this.relay = source.start(delivery, services, () -> new Session(services, database.get()));
   }
 
   public List<SourceRecord> poll() throws InterruptedException {

@@ -31,6 +31,7 @@ public record ConnectorModel(Map<String, String> settings) {
    */
   public enum Kind {
     CDC,
+    ONE_TABLE,
     POLLING,
     DEBEZIUM,
     OTHER
@@ -79,6 +80,8 @@ public record ConnectorModel(Map<String, String> settings) {
   public Kind kind() {
     return switch (setting("connector.class", "")) {
       case "org.outboxconnect.connect.OutboxCdcSource", "OutboxCdcSource" -> Kind.CDC;
+      case "org.outboxconnect.connect.OneTableOutboxSource", "OneTableOutboxSource" ->
+          Kind.ONE_TABLE;
       case "org.outboxconnect.connect.PollingOutboxSource", "PollingOutboxSource" -> Kind.POLLING;
       case "io.debezium.connector.postgresql.PostgresConnector", "PostgresConnector", "Postgres" ->
           Kind.DEBEZIUM;
@@ -96,9 +99,14 @@ public record ConnectorModel(Map<String, String> settings) {
     return kind() == Kind.DEBEZIUM;
   }
 
+  /** Whether the connector is {@code OneTableOutboxSource}. */
+  public boolean isOneTable() {
+    return kind() == Kind.ONE_TABLE;
+  }
+
   /** Whether the connector reads a replication slot. */
   public boolean readsSlot() {
-    return kind() == Kind.CDC || isDebezium();
+    return kind() == Kind.CDC || isOneTable() || isDebezium();
   }
 
   /**
@@ -172,7 +180,7 @@ public record ConnectorModel(Map<String, String> settings) {
 
   /** Whether the connector can publish binary payloads and tombstones. */
   public boolean carriesBytes() {
-    return (kind() == Kind.CDC || isPolling()) && hasOutboxConverter();
+    return (kind() == Kind.CDC || isOneTable() || isPolling()) && hasOutboxConverter();
   }
 
   /**

@@ -19,6 +19,8 @@ record Routing(ConnectorModel connector) {
   Optional<String> parkingObstacle() {
     if (connector.isDebezium()) {
       return Optional.of("Debezium's own connector class cannot store an event");
+    } else if (connector.isOneTable()) {
+      return Optional.of("the one-table setup has no table in which to store an event");
     } else if (!connector.hasOutboxInterceptor()) {
       return Optional.of(
           "without OutboxInterceptor in producer.override.interceptor.classes, the task cannot learn what Kafka refuses");

@@ -1,0 +1,276 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import java.nio.ByteBuffer;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.apache.kafka.connect.data.Field;
+import org.apache.kafka.connect.data.Schema;
+import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.errors.ConnectException;
+import org.apache.kafka.connect.errors.RetriableException;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
+import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.config.Problem;
+import org.outboxconnect.connect.internal.cdc.postgres.Failures;
+import org.outboxconnect.connect.internal.cdc.postgres.OneTableCheck;
+import org.outboxconnect.connect.internal.cdc.postgres.OneTableDatabase;
+import org.outboxconnect.connect.internal.cdc.slot.Continuity;
+import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
+import org.outboxconnect.connect.internal.cdc.store.Moment;
+import org.outboxconnect.contract.internal.postgresql.GapNotes;
+import org.outboxconnect.contract.internal.postgresql.PossibleGap;
+import org.outboxconnect.postgresql.internal.replication.PgOutput;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Streams the slot of a one-table setup from one PostgreSQL server. It starts at the slot's own
+ * position, and confirms only offsets that it has created itself. An offset from another server or
+ * another WAL history can therefore never make it pass an event.
+ */
+final class OneTableSession implements SlotSession {
+
+  private static final Logger LOG = LoggerFactory.getLogger(OneTableSession.class);
+
+  private final String id = UUID.randomUUID().toString();
+  private final TaskServices services;
+  private final CdcConfig config;
+  private final OneTableDatabase database;
+  private final ChangeEvents events;
+  private final BackgroundJob heartbeats;
+  private final BackgroundJob confirmations;
+  private final Map<Schema, Boolean> isOutboxBySchema = new IdentityHashMap<>();
+  private final Object checking = new Object();
+  private final Object closing = new Object();
+
+  private volatile @Nullable ChangeStream stream;
+  private volatile boolean isStreamOpen;
+  private volatile boolean mayConfirm;
+  private volatile boolean hasStreamed;
+  private volatile GapNotes notes = GapNotes.NONE;
+  private List<Problem> omissions = List.of();
+  private Continuity continuity = new Continuity(Position.NONE, 0);
+  private long startLsn;
+  private long nextHeartbeatNanos;
+
+  /** The last delivered offset, until this session has passed on a record of its own. */
+  private Position delivered = Position.NONE;
+
+  /**
+   * @param database a new connection to the database, which the session closes
+   */
+  OneTableSession(TaskServices services, OneTableDatabase database) {
+    this.services = services;
+    this.config = services.config();
+    this.database = database;
+    this.events = new ChangeEvents(config);
+    this.heartbeats =
+        new BackgroundJob(services.threads().apply("outbox-heartbeat-" + config.slot()));
+    this.confirmations =
+        new BackgroundJob(services.threads().apply("outbox-confirm-" + config.slot()));
+    this.nextHeartbeatNanos = services.ticker().nanos();
+  }
+
+  @Override
+  public void start() throws SQLException {
+    check();
+    Position sent = services.progress().sent;
+    delivered = sent.isEmpty() ? services.storedOffset().get() : sent;
+    startLsn = database.idlePosition();
+    continuity = new Continuity(delivered, startLsn);
+    stream = database.stream(origin(startLsn));
+    isStreamOpen = true;
+    mayConfirm = true;
+    database.onShutdown(() -> hasStreamed, this::closeStream);
+    LOG.info(
+        "Streaming slot [{}] of {} from LSN {}",
+        config.slot(),
+        config.address(),
+        PgOutput.lsnText(startLsn));
+  }
+
+  @Override
+  public List<SourceRecord> poll() throws SQLException, InterruptedException {
+    database.throwIfShutDown();
+    heartbeats.throwIfFailed();
+    confirmations.throwIfFailed();
+    if (services.ticker().nanos() - nextHeartbeatNanos >= 0) {
+      nextHeartbeatNanos = services.ticker().nanos() + config.heartbeatInterval().toNanos();
+      heartbeats.request(this::writeHeartbeat);
+    }
+    List<SourceRecord> changes = nextChanges();
+    continuity.apply(notes);
+    List<SourceRecord> records = new ArrayList<>(changes.size());
+    for (SourceRecord change : changes) {
+      SourceRecord record = convert(change);
+      if (record != null) {
+        continuity.keepIn(Position.of(record));
+        records.add(record);
+        // Once any record is sent again, those after it must follow, or a key would end with an
+        // outdated record.
+        delivered = Position.NONE;
+      }
+    }
+    return records;
+  }
+
+  private List<SourceRecord> nextChanges() throws SQLException, InterruptedException {
+    List<SourceRecord> changes;
+    try {
+      changes = requireNonNull(stream).poll();
+    } catch (RuntimeException e) {
+      // A shutdown of the server closes the stream, which may have caused this exception.
+      database.throwIfShutDown();
+      throw Failures.isUndecodable(e) ? undecodable() : e;
+    }
+    if (!hasStreamed && !changes.isEmpty()) {
+      // Debezium connects some time after the check, and would create a slot that is missing then.
+      if (!database.isSlotAt(startLsn)) {
+        throw new RetriableException("The slot has changed while the task was connecting");
+      }
+      hasStreamed = true;
+    }
+    return changes;
+  }
+
+  /** Has no cause, so that the task fails at once. Each retry would repeat the same events. */
+  private ConnectException undecodable() {
+    return new ConnectException(
+        "Slot [%s] cannot be read, because it has changes from a time when publication [%s] did not exist. [Hint: %s]"
+            .formatted(config.slot(), config.publication(), OneTableCheck.repair(config)));
+  }
+
+  /** Returns the record to send for a change, or null if there is none. */
+  private @Nullable SourceRecord convert(SourceRecord change) {
+    Position position = Position.of(change);
+    Object row = ChangeInspector.field(change.value(), "after");
+    boolean isOwnHeartbeat = row == null && isOwnHeartbeat(change);
+    continuity.observe(position, isOwnHeartbeat).ifPresent(this::report);
+    if (isOwnHeartbeat) {
+      // The heartbeat's transaction commits after its message, so the slot may advance to there.
+      return events.heartbeat(position.from(origin(Math.max(startLsn, position.lsn()))));
+    }
+    boolean isEvent = row instanceof Struct columns && isOutbox(columns.schema(), change);
+    return isEvent && !position.isCoveredBy(delivered) ? change : null;
+  }
+
+  private boolean isOwnHeartbeat(SourceRecord change) {
+    Object content =
+        ChangeInspector.field(ChangeInspector.field(change.value(), "message"), "content");
+    return ByteBuffer.wrap(id.getBytes(UTF_8))
+        .equals(content instanceof byte[] bytes ? ByteBuffer.wrap(bytes) : content);
+  }
+
+  private boolean isOutbox(Schema row, SourceRecord change) {
+    Boolean known = isOutboxBySchema.get(row);
+    if (known == null) {
+      known = OneTableCheck.isOutbox(row.fields().stream().map(Field::name).toList());
+      isOutboxBySchema.put(row, known);
+      if (!known) {
+        LOG.warn(
+            "The rows of table [{}] are not published, because it is not an outbox. [Hint: remove it from publication [{}]]",
+            ChangeInspector.tableOf((Struct) change.value()),
+            config.publication());
+      }
+    }
+    return known;
+  }
+
+  private void report(PossibleGap gap) {
+    services.progress().gapCount.increment();
+    LOG.warn(
+        "Slot [{}] does not continue at the last delivered event, so events that were committed {} may be missing. [Hint: see docs/guides/one-table.md#a-possible-gap]",
+        config.slot(),
+        gap.period());
+  }
+
+  private Position.Origin origin(long confirmableLsn) {
+    return new Position.Origin(Position.source(config), id, confirmableLsn);
+  }
+
+  private void writeHeartbeat() throws SQLException {
+    check();
+    database.writeHeartbeat(id);
+  }
+
+  /** Throws if streaming cannot continue, or if the reader may have omitted a published table. */
+  private void check() throws SQLException {
+    synchronized (checking) {
+      OneTableCheck found = database.check();
+      if (found.blocker().isPresent()) {
+        throw new Problem.Blocked(found.blocker().get());
+      }
+      found.omissions().stream()
+          .filter(problem -> !omissions.contains(problem))
+          .forEach(problem -> LOG.warn("New events may not be relayed. {}", problem.text()));
+      omissions = found.omissions();
+      notes = found.notes();
+      ChangeStream current = stream;
+      if (current != null) {
+        current.verify(new Moment(0, 0, found.publishedTables()));
+      }
+    }
+  }
+
+  @Override
+  public void commit() {
+    confirmations.request(this::confirm);
+  }
+
+  private synchronized void confirm() throws SQLException, InterruptedException {
+    Position stored = mayConfirm ? services.storedOffset().get() : Position.NONE;
+    if (mayConfirm && isStreamOpen && stored.isFromSession(id)) {
+      check();
+      requireNonNull(stream).confirm(stored);
+    }
+  }
+
+  @Override
+  public void abort(Exception failure) {
+    mayConfirm = false;
+    close();
+  }
+
+  @Override
+  public void close() {
+    try (database) {
+      if (mayConfirm) {
+        confirmLast();
+      }
+      heartbeats.close();
+      confirmations.close();
+      closeStream();
+    }
+  }
+
+  private void confirmLast() {
+    try {
+      confirm();
+    } catch (SQLException | RuntimeException e) {
+      LOG.debug("Cannot confirm the last offset, so the next task repeats some events", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Closes the stream, or waits until the thread that is already closing it has finished. */
+  private void closeStream() {
+    synchronized (closing) {
+      if (isStreamOpen) {
+        isStreamOpen = false;
+        requireNonNull(stream).close();
+      }
+    }
+  }
+}

@@ -1,0 +1,44 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import java.sql.SQLException;
+import java.util.List;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.internal.cdc.hold.Culprit;
+import org.outboxconnect.connect.internal.delivery.Receipt;
+import org.outboxconnect.connect.internal.delivery.policy.Observation;
+
+/** One connection to the slot, from which a {@link Relay} reads records until the first failure. */
+interface SlotSession extends AutoCloseable {
+
+  /** Connects to the database, without starting to stream. */
+  interface Opener {
+    SlotSession open() throws SQLException;
+  }
+
+  /** Checks the database, and starts streaming. */
+  void start() throws SQLException, InterruptedException;
+
+  /** Returns the next records, or none after a short wait. */
+  List<SourceRecord> poll() throws SQLException, InterruptedException;
+
+  /** Notes that the last poll's records have been queued for sending. */
+  default void sent(List<SourceRecord> records, Receipt receipt) {}
+
+  /** Returns how the record's event would be retried if the task parked it. */
+  default Observation.Parking parkingOf(SourceRecord record) {
+    return Observation.Parking.FINAL;
+  }
+
+  /** Parks a record that has caused the task to fail, if the session can store events. */
+  default void park(SourceRecord record, Culprit culprit) {}
+
+  /** Confirms the stored offset in the background. Call it when Connect has stored offsets. */
+  void commit();
+
+  /** Ends the session after a failure, without confirming any further offset. */
+  void abort(Exception failure);
+
+  /** Confirms the stored offset, and ends the session. */
+  @Override
+  void close();
+}

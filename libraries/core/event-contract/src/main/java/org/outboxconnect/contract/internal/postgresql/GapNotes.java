@@ -1,0 +1,61 @@
+package org.outboxconnect.contract.internal.postgresql;
+
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the scripts of the one-table setup have noted in the publication's comment. Each note is one
+ * line, and the comment's other lines belong to the user:
+ *
+ * <pre>
+ * Outbox Connect: possible gap until 2027-01-05T02:10:00.123456Z
+ * Outbox Connect: gaps acknowledged until 2027-01-05T08:30:00.000000Z
+ * </pre>
+ *
+ * @param replacedSlotAt when the repair last replaced a lost slot; null if it never has
+ * @param acknowledgedUntil when an operator last acknowledged the possible gaps
+ */
+public record GapNotes(@Nullable Instant replacedSlotAt, Instant acknowledgedUntil) {
+
+  /** The notes of a publication without a comment. */
+  public static final GapNotes NONE = new GapNotes(null, Instant.EPOCH);
+
+  private static final String GAP = "Outbox Connect: possible gap until ";
+  private static final String ACKNOWLEDGED = "Outbox Connect: gaps acknowledged until ";
+
+  /** Reads a publication's comment. */
+  public static GapNotes of(@Nullable String comment) {
+    String text = comment == null ? "" : comment;
+    return new GapNotes(
+        timeAfter(GAP, text).orElse(null), timeAfter(ACKNOWLEDGED, text).orElse(Instant.EPOCH));
+  }
+
+  /** Whether an operator has acknowledged this gap. */
+  public boolean acknowledges(PossibleGap gap) {
+    return !gap.until().isAfter(acknowledgedUntil);
+  }
+
+  /** Returns the period that nobody has acknowledged, from these notes and a connector's offset. */
+  public Optional<PossibleGap> unacknowledged(Optional<PossibleGap> ofConnector) {
+    Optional<PossibleGap> ofRepair =
+        Optional.ofNullable(replacedSlotAt).map(until -> new PossibleGap(null, until));
+    return Stream.concat(ofConnector.stream(), ofRepair.stream())
+        .filter(gap -> !acknowledges(gap))
+        .reduce(PossibleGap::and);
+  }
+
+  private static Optional<Instant> timeAfter(String prefix, String comment) {
+    try {
+      return comment
+          .lines()
+          .filter(line -> line.startsWith(prefix))
+          .map(line -> Instant.parse(line.substring(prefix.length()).strip()))
+          .max(Instant::compareTo);
+    } catch (DateTimeParseException editedByHand) {
+      return Optional.empty();
+    }
+  }
+}
