@@ -1,6 +1,16 @@
--- The one-table setup: an outbox for Debezium's PostgreSQL connector. See docs/guides/one-table.md.
--- Replace my_service with your service's role. Run this file as the owner of the database, with psql
--- or as a migration. It can run in one transaction.
+-- The one-table setup: an outbox table and a publication of its inserts. See docs/guides/one-table.md.
+--
+-- Run this file as the owner of the database, with psql or as a migration. It can run in one
+-- transaction. Then run repair.sql, which creates the replication slot. Until then, OutboxWriter keeps
+-- its events in the table.
+--
+-- The table is created in the first schema of the search path. These settings change the other names:
+--
+--   outbox.service_role      the role that writes events; the default is my_service
+--   outbox.publication_name  the default is outbox
+--   outbox.slot_name         the default is the publication's name
+--
+--   psql -v ON_ERROR_STOP=1 -1 -c "SET outbox.service_role = 'shop'" -f outbox.sql
 
 CREATE TABLE outbox (
   id             uuid        PRIMARY KEY,
@@ -10,20 +20,38 @@ CREATE TABLE outbox (
   payload        jsonb       NOT NULL,
   headers        jsonb       NOT NULL DEFAULT '{}',
   created_at     timestamptz NOT NULL DEFAULT now(),
+  -- A time in the year 3000 or later marks a row that stayed, because no slot would have carried it.
   published_at   timestamptz
 -- The service deletes each row at once. Vacuum would then truncate the empty table under an exclusive
 -- lock, which cancels queries on a standby.
 ) WITH (vacuum_truncate = off, toast.vacuum_truncate = off);
 
--- Only inserts are events. The connector reads them from the WAL, and needs no privilege on the table.
-CREATE PUBLICATION outbox FOR TABLE outbox WITH (publish = 'insert');
+DO $setup$
+DECLARE
+  service     text := coalesce(quote_ident(nullif(current_setting('outbox.service_role', true), '')), 'my_service');
+  publication text := coalesce(nullif(current_setting('outbox.publication_name', true), ''), 'outbox');
+  slot        text := coalesce(nullif(current_setting('outbox.slot_name', true), ''), publication);
+BEGIN
+  -- The service deletes a row by its ID, and the monitor counts the rows that stayed. Neither can read
+  -- a payload. The connector reads the WAL, and needs no privilege on the table.
+  EXECUTE format('GRANT INSERT, DELETE, SELECT (id) ON outbox TO %s', service);
+  GRANT SELECT (created_at, published_at) ON outbox TO pg_monitor;
+  IF NOT has_schema_privilege('public', current_schema(), 'USAGE') THEN
+    EXECUTE format('GRANT USAGE ON SCHEMA %I TO %s, pg_monitor', current_schema(), service);
+  END IF;
 
--- The service deletes a row by its ID, and cannot read the other columns.
-GRANT INSERT, DELETE, SELECT (id) ON outbox TO my_service;
-
--- The replication slot is a separate, last step. Create it after this file has committed, and before
--- the first event is written, as a role that has REPLICATION:
---
---   SELECT pg_create_logical_replication_slot('outbox', 'pgoutput');
---
--- On PostgreSQL 17 and later, add the argument failover => true, so that standbys can synchronize it.
+  IF EXISTS (SELECT FROM pg_publication WHERE pubname = publication) THEN
+    -- A publication belongs to no schema, so it survives a tool that empties one, such as Flyway's clean.
+    EXECUTE format('ALTER PUBLICATION %I ADD TABLE outbox', publication);
+  ELSIF EXISTS (SELECT FROM pg_get_replication_slots() JOIN pg_database ON oid = datoid
+                WHERE slot_name = slot AND datname = current_database()) THEN
+    -- A slot that is older than its publication may be unreadable, so the writer must not rely on it yet.
+    RAISE WARNING 'Slot % exists without publication %, so events will stay in the table.', slot, publication
+      USING HINT = 'Run schema/one-table/repair.sql, which checks the slot and creates the publication.';
+  ELSE
+    EXECUTE format('CREATE PUBLICATION %I FOR TABLE outbox WITH (publish = ''insert'')', publication);
+    -- This note tells repair.sql that the missing slot has not been lost.
+    EXECUTE format('COMMENT ON PUBLICATION %I IS ''Outbox Connect: the first slot is still to come''', publication);
+  END IF;
+END
+$setup$;
