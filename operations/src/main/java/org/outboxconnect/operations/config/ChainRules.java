@@ -246,7 +246,7 @@ final class ChainRules {
           Setup.movingKeys(
               true,
               "copy the transforms of "
-                  + (setup.isOneTable() ? "outbox-one-table.json" : "outbox-cdc.json")));
+                  + (setup.isOneTable() ? setup.oneTablePreset() : "outbox-cdc.json")));
     } else if (setup.usesOurSchema()) {
       Map<String, String> chain = new HashMap<>(setup.config);
       // Leave the setting on.violation out of this validation, because a separate rule, named

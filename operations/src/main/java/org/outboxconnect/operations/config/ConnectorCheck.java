@@ -9,8 +9,8 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel.Kind;
 
 /**
  * Finds connector settings that lose, corrupt, reorder or block events, without contacting a
- * server. It can check our CDC connector, our polling connector and Debezium's PostgreSQL
- * connector. This class is thread-safe.
+ * server. It can check our three connectors for PostgreSQL, and Debezium's PostgreSQL connector.
+ * This class is thread-safe.
  *
  * <p>A value that refers to a config provider cannot be checked, and is accepted.
  */

@@ -198,8 +198,8 @@ final class DebeziumRules {
     boolean isOneTable = setup.isOneTable();
     String preset =
         isOneTable
-            ? "outbox-one-table.json, or in outbox-debezium.json for a full installation"
-            : "outbox-debezium.json";
+            ? setup.oneTablePreset() + ", or in outbox-debezium.json for a full installation"
+            : "outbox-debezium.json, or in outbox-one-table-debezium.json for the one-table setup";
     long longest = isOneTable ? MAX_ONE_TABLE_HEARTBEAT_MILLIS : MAX_HEARTBEAT_MILLIS;
     if (interval.matches("\\d{1,10}") && Long.parseLong(interval) > longest) {
       setup.warn(

@@ -87,12 +87,12 @@ final class KeyRules {
         "connector-class",
         key,
         "that is not a PostgreSQL outbox relay, so its settings were not checked",
-        "use org.outboxconnect.connect.OutboxCdcSource or PollingOutboxSource, or Debezium's PostgresConnector");
+        "use org.outboxconnect.connect.OutboxCdcSource, OneTableOutboxSource or PollingOutboxSource, or Debezium's PostgresConnector");
   }
 
   static void checkConnector(Setup setup) {
     switch (setup.kind) {
-      case CDC -> {
+      case CDC, ONE_TABLE -> {
         setup.rejected(
             "connector-value",
             CdcValidation.validateOffline(
@@ -148,17 +148,21 @@ final class KeyRules {
   /**
    * Reports misspelt and renamed keys.
    *
-   * <p>{@code OutboxCdcSource} rejects a misspelt Debezium key, so for that connector this method
-   * reports an error. Debezium's {@code PostgresConnector} ignores a misspelt key, and the setting
-   * that the user meant keeps its default value. For that connector, this method reports only a
-   * warning, because other checks of the connector file find out whether the default is acceptable.
+   * <p>Our connectors reject a misspelt Debezium key, so for them this method reports an error.
+   * Debezium's {@code PostgresConnector} ignores a misspelt key, and the setting that the user
+   * meant keeps its default value. For that connector, this method reports only a warning, because
+   * other checks of the connector file find out whether the default is acceptable.
    */
   private static void checkSpelling(Setup setup) {
     UnknownKeys.misspelt(DEBEZIUM_KEYS, setup.config.keySet())
         .forEach(
             (key, hint) ->
                 setup.report(
-                    setup.kind == Kind.CDC, "key-misspelt", key, "Debezium has no such key", hint));
+                    setup.kind != Kind.DEBEZIUM,
+                    "key-misspelt",
+                    key,
+                    "Debezium has no such key",
+                    hint));
     UnknownKeys.misspelt(CONNECT_KEYS, setup.config.keySet())
         .forEach(
             (key, hint) ->

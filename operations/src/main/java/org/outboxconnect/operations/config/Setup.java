@@ -10,6 +10,7 @@ import java.util.regex.PatternSyntaxException;
 import org.apache.kafka.common.config.Config;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigValue;
+import org.outboxconnect.connect.OneTableOutboxSource;
 import org.outboxconnect.connect.OutboxCdcSource;
 import org.outboxconnect.connect.PollingOutboxSource;
 import org.outboxconnect.contract.internal.Hinted;
@@ -60,6 +61,7 @@ final class Setup {
     this.kind = model.kind();
     switch (kind) {
       case CDC -> addDefaults("", new OutboxCdcSource().config());
+      case ONE_TABLE -> addDefaults("", new OneTableOutboxSource().config());
       case POLLING -> addDefaults("", new PollingOutboxSource().config());
       default -> defaults.putAll(DEBEZIUM_DEFAULTS);
     }
@@ -100,9 +102,10 @@ final class Setup {
    * Whether the connector belongs to the <i>one-table setup</i>. That setup has only an outbox
    * table, whereas the <i>full installation</i> adds SQL functions and further tables.
    *
-   * <p>A connector of the one-table setup uses Debezium's {@code PostgresConnector} with this
-   * project's SMTs. It uses neither the full installation's heartbeat query nor the SMT {@code
-   * OutboxMessage}. In addition, one of these conditions must hold:
+   * <p>A connector of the one-table setup is {@code OneTableOutboxSource}, or Debezium's {@code
+   * PostgresConnector} with this project's SMTs. The latter uses neither the full installation's
+   * heartbeat query nor the SMT {@code OutboxMessage}. In addition, one of these conditions must
+   * hold:
    *
    * <ul>
    *   <li>The connector has the heartbeat query of the one-table setup, which contains the text
@@ -115,12 +118,18 @@ final class Setup {
   boolean isOneTable() {
     String heartbeat = config.getOrDefault("heartbeat.action.query", "");
     boolean hasTableFilter = has("table.include.list") || has("table.exclude.list");
-    return kind == Kind.DEBEZIUM
-        && usesOurSchema()
-        && !is("heartbeat.action.query", ".*outbox_(beat|heartbeat).*")
-        && !isReference("heartbeat.action.query")
-        && model.transform("OutboxMessage").isEmpty()
-        && (heartbeat.contains("'outbox-heartbeat'") || !hasTableFilter);
+    return kind == Kind.ONE_TABLE
+        || (kind == Kind.DEBEZIUM
+            && usesOurSchema()
+            && !is("heartbeat.action.query", ".*outbox_(beat|heartbeat).*")
+            && !isReference("heartbeat.action.query")
+            && model.transform("OutboxMessage").isEmpty()
+            && (heartbeat.contains("'outbox-heartbeat'") || !hasTableFilter));
+  }
+
+  /** The preset of the one-table setup that has this connector's class. */
+  String oneTablePreset() {
+    return kind == Kind.DEBEZIUM ? "outbox-one-table-debezium.json" : "outbox-one-table.json";
   }
 
   /**

@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
-import org.outboxconnect.contract.internal.connector.ConnectorModel.Kind;
 
 /**
  * Checks that several connectors share nothing that must be unique, such as a name or a replication
@@ -23,7 +22,7 @@ final class Together {
   static List<Finding> check(Map<String, Setup> setups, Optional<ServerLimits> server) {
     Together together = new Together();
     Map<String, Setup> cdc = new TreeMap<>(setups);
-    cdc.values().removeIf(setup -> setup.kind != Kind.CDC && setup.kind != Kind.DEBEZIUM);
+    cdc.values().removeIf(setup -> !setup.model.readsSlot());
     for (List<String> files :
         sharing(setups, setup -> setup.file.name().orElse(setup.value("name")))) {
       together.shared(

@@ -23,6 +23,7 @@ final class WorkerRules {
         .forEach(reference -> provider(setup, reference));
     overrides(setup);
     if (setup.is("exactly.once.support", "required")
+        && !setup.model.isOneTable() // It refuses exactly-once on any worker.
         && !setup.ofWorker("exactly.once.source.support").equalsIgnoreCase("enabled")) {
       setup.error(
           "exactly-once-off",

@@ -113,23 +113,39 @@ class ConnectorCheckTest {
   @ValueSource(
       strings = {
         "-heartbeat.interval.ms",
-        "-heartbeat.action.query",
+        "-heartbeat.action.query & -table.include.list",
         "publication.name=Outbox",
-        "-publication.autocreate.mode",
+        "-publication.autocreate.mode & -table.include.list",
         "table.include.list=public.orders",
         "transforms=guard,headers",
         "errors.tolerance=all",
         "value.converter=org.outboxconnect.connect.OutboxConverter"
       })
   void should_advise_nothing_that_the_one_table_setup_lacks(String edits) throws IOException {
-    assertThat(ConnectorCheck.check(json(edited("one-table", edits))))
-        .isNotEmpty()
+    List<Finding> ofDebezium = ConnectorCheck.check(json(edited("one-table-debezium", edits)));
+    // The preset of our own class has none of the keys that the edits remove.
+    List<Finding> ofOurs =
+        edits.startsWith("-") ? List.of() : ConnectorCheck.check(json(edited("one-table", edits)));
+
+    assertThat(ofDebezium).isNotEmpty();
+    assertThat(ofDebezium.toString()).doesNotContain("outbox-one-table.json");
+    assertThat(ofOurs.toString()).doesNotContain("outbox-one-table-debezium.json");
+    assertThat(Stream.concat(ofDebezium.stream(), ofOurs.stream()))
         .extracting(Finding::hint)
         .allSatisfy(
             hint ->
                 assertThat(hint)
                     .doesNotContainPattern(
                         "outboxctl|outbox_|OutboxCdcSource|park|as in outbox-debezium|outbox-cdc"));
+  }
+
+  @Test
+  void should_find_a_one_table_connector_on_the_slot_of_another() throws IOException {
+    Map<String, String> files =
+        Map.of("a", json(edited("one-table", "name=a")), "b", json(edited("cdc", "name=b")));
+
+    assertThat(names(ConnectorCheck.checkTogether(files, Optional.empty())))
+        .contains("E shared-slot");
   }
 
   @Test

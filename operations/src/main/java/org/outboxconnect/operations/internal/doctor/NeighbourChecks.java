@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.contract.internal.postgresql.OneTable;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.DumpRole;
@@ -99,20 +100,26 @@ final class NeighbourChecks {
    * Returns the prefixes of the logical decoding messages that the outboxes produce. Writers emit
    * such messages in the mode {@code WAL_MESSAGE}. A relay that uses Debezium's {@code
    * PostgresConnector} can emit such messages too, as heartbeats, because some released presets
-   * call {@code pg_logical_emit_message} in {@code heartbeat.action.query}.
+   * call {@code pg_logical_emit_message} in {@code heartbeat.action.query}. {@code
+   * OneTableOutboxSource} always does.
    */
   private static List<String> messagePrefixes(List<Outbox> outboxes, List<Relay> relays) {
     Stream<String> heartbeats =
         relays.stream()
             .map(Relay::connector)
-            .filter(one -> one.model().isDebezium())
-            .map(connector -> connector.model().setting("heartbeat.action.query", ""))
-            .filter(query -> query.contains("pg_logical_emit_message"))
-            .map(query -> query.replaceFirst("(?s).*?,\\s*'([^']*)'.*", "$1"));
+            .flatMap(connector -> heartbeatPrefix(connector.model()).stream());
     return Stream.concat(
             outboxes.stream().filter(Outbox::messages).map(state -> "outbox." + state.plainName()),
             heartbeats)
         .toList();
+  }
+
+  private static Optional<String> heartbeatPrefix(ConnectorModel model) {
+    return model.isOneTable()
+        ? Optional.of(OneTable.HEARTBEAT_PREFIX)
+        : Optional.of(model.setting("heartbeat.action.query", ""))
+            .filter(query -> model.isDebezium() && query.contains("pg_logical_emit_message"))
+            .map(query -> query.replaceFirst("(?s).*?,\\s*'([^']*)'.*", "$1"));
   }
 
   private void unknownReader(String slot, List<String> prefixes) {

@@ -103,7 +103,9 @@ record ProductionChecks(Context context, Report report) {
           subject,
           "It does not park an event that cannot be sent",
           "One such event can stop all topics",
-          "follow docs/operations/undeliverable-events.md#choosing-a-policy-for-cdc");
+          model.isOneTable()
+              ? "only the full installation can park; follow docs/guides/one-table.md#move-to-the-full-installation"
+              : "follow docs/operations/undeliverable-events.md#choosing-a-policy-for-cdc");
     }
   }
 

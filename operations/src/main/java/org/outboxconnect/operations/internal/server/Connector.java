@@ -75,12 +75,18 @@ public record Connector(String name, ConnectorModel model, JsonNode status) {
                         && address.port().equals(model.port()));
   }
 
+  /**
+   * Whether the connector may relay this outbox of a full installation. {@code
+   * OneTableOutboxSource} never does, even if it names the outbox's slot.
+   */
   boolean mayRelay(Outbox outbox, DatabaseUrl url) {
     String table = model.setting("table", "outbox");
     boolean reads =
         model.isPolling()
             ? mayEqual(table, outbox.table()) || outbox.table().endsWith("." + table)
-            : model.readsSlot() && outbox.slots().stream().anyMatch(this::mayRead);
+            : model.readsSlot()
+                && !model.isOneTable()
+                && outbox.slots().stream().anyMatch(this::mayRead);
     return reads && mayEqual(model.database(), url.database());
   }
 

@@ -3,6 +3,7 @@ package org.outboxconnect.operations.internal.server;
 import java.sql.SQLException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.postgresql.OneTable;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.storeadmin.OutboxAdmin;
@@ -56,7 +57,8 @@ public final class OutboxOption {
     if (found.isEmpty()) {
       throw CommandException.refused(
           "The database has no outbox",
-          "check --url, or run outboxctl install. In the one-table setup, only status and doctor apply, and they need --connect unless the slot is named after the publication; see docs/guides/one-table.md");
+          "check --url, or run outboxctl install. In the one-table setup, only status and doctor apply, and they need --connect unless the slot is named after the publication. To repair that setup, run %s; see docs/guides/one-table.md#repair-the-setup"
+              .formatted(OneTable.REPAIR));
     }
     return found;
   }
