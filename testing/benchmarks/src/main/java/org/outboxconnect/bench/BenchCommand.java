@@ -171,7 +171,7 @@ final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--live",
       description =
-          "pipeline: instead, latency and the database's CPU time against Debezium, at 500 events/s.")
+          "pipeline: instead, latency and the database's CPU time against Debezium, at 500 events/s, and the drain of the one-table setup.")
   private boolean live;
 
   @Option(

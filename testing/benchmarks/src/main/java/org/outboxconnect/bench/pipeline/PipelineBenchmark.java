@@ -41,7 +41,7 @@ public final class PipelineBenchmark implements Benchmark {
 
   /** Their rates differ by less than a single drain varies. */
   private static final List<Contender> CLOSE_RIVALS =
-      List.of(Contender.OURS, Contender.DEBEZIUM, Contender.EXACTLY_ONCE);
+      List.of(Contender.OURS, Contender.ONE_TABLE, Contender.DEBEZIUM, Contender.EXACTLY_ONCE);
 
   private final Contenders contenders;
   private final int backlog;
@@ -60,7 +60,7 @@ public final class PipelineBenchmark implements Benchmark {
     ALL,
     /** The drains against Debezium and with held events. */
     HELD,
-    /** Latency and the database's CPU time against Debezium. */
+    /** Latency and the database's CPU time against Debezium, and the one-table setup's drain. */
     LIVE
   }
 
@@ -94,10 +94,10 @@ public final class PipelineBenchmark implements Benchmark {
 
   @Override
   public Map<String, Double> run(Side side, int round) throws Exception {
-    if (scope == Scope.LIVE) {
-      return live(side, round);
-    }
     Map<String, Double> values = new LinkedHashMap<>();
+    if (scope == Scope.LIVE) {
+      values.putAll(live(side, round));
+    }
     for (Contender contender : contendersOf(side)) {
       int connectors = round == 0 && contender == Contender.EXACTLY_ONCE ? WARM_UP_CONNECTORS : 1;
       for (int i = 0; i < connectors; i++) {
@@ -123,7 +123,7 @@ public final class PipelineBenchmark implements Benchmark {
     return switch (scope) {
       case ALL -> PipelineLines.contenders(side);
       case HELD -> List.of(side == Side.OURS ? Contender.OURS : Contender.DEBEZIUM);
-      case LIVE -> List.of();
+      case LIVE -> List.of(side == Side.OURS ? Contender.ONE_TABLE : Contender.DEBEZIUM);
     };
   }
 

@@ -85,7 +85,11 @@ final class PipelineLines {
                 liveRatio("live_one_table_wal", oneTable, LiveSlices.WAL),
                 liveRatio("live_p50", ours, LiveSlices.P50).withBar(1.5),
                 liveRatio("live_copying_p50", copying, LiveSlices.P50).withBar(1.5),
-                liveRatio("live_one_table_p50", oneTable, LiveSlices.P50)));
+                liveRatio("live_one_table_p50", oneTable, LiveSlices.P50).withBar(1.5),
+                faster("one_table_drain_vs_tuned_debezium", drain(ONE_TABLE), drain(DEBEZIUM))
+                    .withBar(0.85),
+                drain(ONE_TABLE),
+                drain(DEBEZIUM)));
     for (String value : List.of(LiveSlices.DATABASE_CPU, LiveSlices.WAL, LiveSlices.P50)) {
       for (String prefix : List.of(ours, copying, oneTable)) {
         lines.add(liveFigure(Side.OURS, prefix, value));
@@ -184,6 +188,8 @@ final class PipelineLines {
   }
 
   private static Side side(Contender contender) {
-    return contenders(Side.OURS).contains(contender) ? Side.OURS : Side.STOCK;
+    return contender == ONE_TABLE || contenders(Side.OURS).contains(contender)
+        ? Side.OURS
+        : Side.STOCK;
   }
 }

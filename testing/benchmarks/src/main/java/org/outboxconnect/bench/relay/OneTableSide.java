@@ -14,7 +14,10 @@ import org.outboxconnect.stack.postgres.PostgresServer;
 /** The one-table setup as packaged: its SQL file, its preset and the writer's option for it. */
 public final class OneTableSide extends PackagedSide implements SlotSide {
 
-  /** Names the database, the slot and the topic prefix, which must differ from the other sides'. */
+  /**
+   * Names the database, the publication, the slot and the topic prefix, which must differ from the
+   * other sides'.
+   */
   private static final String NAME = "one_table";
 
   private final Path root;
@@ -30,7 +33,10 @@ public final class OneTableSide extends PackagedSide implements SlotSide {
     postgres.createDatabase(NAME);
     try {
       String sql = Files.readString(root.resolve("schema/one-table/outbox.sql"));
-      execute(postgres, sql.replace("my_service", "CURRENT_USER"));
+      execute(
+          postgres,
+          "SET outbox.publication_name = '%s'; %s"
+              .formatted(NAME, sql.replace("my_service", "CURRENT_USER")));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -53,6 +59,7 @@ public final class OneTableSide extends PackagedSide implements SlotSide {
   public ConnectorFile connector() throws Exception {
     return ConnectorFile.read(root.resolve("connector-configs/outbox-one-table.json"))
         .with("database.dbname", NAME)
+        .with("publication.name", NAME)
         .with("slot.name", NAME)
         .with("topic.prefix", NAME);
   }
