@@ -92,7 +92,7 @@ final class DemoOptions {
   @Option(
       names = "--one-table",
       description =
-          "Run the one-table setup instead of the full installation: one outbox table, one inbox table and Debezium's connector. Needs PostgreSQL, cdc, and the mode transient or retained.")
+          "Run the one-table setup instead of the full installation: one outbox table, one inbox table and a connector that runs Debezium. Needs PostgreSQL, cdc, and the mode transient or retained.")
   private boolean oneTable;
 
   @Option(names = "--no-kill", description = "Do not kill the worker.")
@@ -243,7 +243,7 @@ final class DemoOptions {
     if (relay() != RelayKind.CDC) {
       throw usage(
           spec,
-          "--one-table uses Debezium's connector, so it cannot use --relay %s. [Hint: omit --relay or --one-table]"
+          "--one-table reads a replication slot, so it cannot use --relay %s. [Hint: omit --relay or --one-table]"
               .formatted(relayName()));
     }
     if (mode() == OutboxMode.WAL_MESSAGE) {

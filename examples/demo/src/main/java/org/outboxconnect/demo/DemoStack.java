@@ -79,9 +79,9 @@ final class DemoStack {
     return file("connector-configs/" + preset);
   }
 
-  /** The SQL file that users of the one-table setup run. */
-  static Path oneTableSql() {
-    return file("schema/one-table/outbox.sql");
+  /** One of the SQL files that users of the one-table setup run. */
+  static Path oneTableSql(String name) {
+    return file("schema/one-table/" + name);
   }
 
   /** Where the logs of a run stay that could not be finished. */

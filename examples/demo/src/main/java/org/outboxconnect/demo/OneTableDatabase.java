@@ -20,13 +20,14 @@ final class OneTableDatabase extends PostgresDemoDatabase {
   }
 
   /**
-   * Creates the logins, runs the shipped SQL file, and creates the slot as the last step.
+   * Creates the logins, and runs the shipped SQL files.
    *
    * @param password of every role
    */
   static DemoDatabase create(PostgresServer server, String password)
       throws IOException, SQLException {
-    String outbox = Files.readString(DemoStack.oneTableSql()).replace("my_service", SERVICE);
+    String outbox =
+        Files.readString(DemoStack.oneTableSql("outbox.sql")).replace("my_service", SERVICE);
     OneTableDatabase database = new OneTableDatabase(server, password);
     database.createDatabase();
     try (Connection superuser = database.connectAsSuperuser()) {
@@ -41,7 +42,7 @@ final class OneTableDatabase extends PostgresDemoDatabase {
       execute(owner, "GRANT INSERT, SELECT ON inbox TO " + CONSUMER);
     }
     try (Connection superuser = database.connectAsSuperuser()) {
-      execute(superuser, "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+      execute(superuser, Files.readString(DemoStack.oneTableSql("repair.sql")));
     }
     return database;
   }
