@@ -1,5 +1,5 @@
 /**
- * The two connectors. {@code OutboxCdcSource} has its internals in {@code internal.cdc}.
+ * The three connectors. The two that read a slot have their internals in {@code internal.cdc}.
  *
  * <p>In the polling relay, {@code PollingOutboxTask} calls an {@code Engine}, the polling loop,
  * which reads rows through a {@code StoreSession} and marks those that the broker has acknowledged.

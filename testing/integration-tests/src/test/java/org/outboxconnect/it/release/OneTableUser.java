@@ -35,13 +35,9 @@ final class OneTableUser extends PageReader {
 
   void createsTheTableAndTheConnector() throws IOException {
     paste("outbox-connect-tools");
-    assertThat(paste("schema/one-table")).doesNotContain("WARNING");
-    paste("pg_create_logical_replication_slot");
-
-    String preset = terminal.run("cat " + PRESET);
-    terminal.save(
-        PRESET, preset.replaceFirst("(?s)\"database\\..*db-password}\",\n", blocks("json").get(0)));
-    assertThat(paste("@" + PRESET)).doesNotContain("error_code");
+    assertThat(paste("repair.sql")).doesNotContain("WARNING");
+    terminal.save(PRESET, terminal.run("cat " + PRESET).replace(SECRETS, secrets.toString()));
+    assertThat(paste(PRESET)).doesNotContain("connector-password");
     stack.connect().rest().awaitRunning("outbox");
   }
 
@@ -92,24 +88,25 @@ final class OneTableUser extends PageReader {
     assertThat(record(inbox, applied)).isEqualTo(InboxOutcome.DUPLICATE);
   }
 
-  void restartsAfterALostSlot() throws IOException, SQLException {
+  void repairsALostSlot() throws IOException, SQLException {
     invalidateTheSlot();
-    paste("/stop");
-    Wait.require(
-        "the connector to stop",
-        GENEROUS,
-        () -> {
-          var status = stack.connect().rest().status("outbox");
-          return status.state().equals("STOPPED") && status.tasks().isEmpty();
-        });
+    write(writer, "without a slot");
+    assertThat(query("SELECT count(*) FROM outbox")).containsExactly("1");
 
-    assertThat(paste("/offsets")).doesNotContain("error_code");
+    assertThat(paste("repair.sql")).contains("Sent 1 rows");
 
+    awaitDelivery("without a slot");
     delivers(writer, "after the lost slot");
-    String passed =
-        "SELECT 1 FROM pg_replication_slots WHERE confirmed_flush_lsn > '%s'"
-            .formatted(query("SELECT pg_current_wal_lsn()").get(0));
-    Wait.require("the new slot to advance", Duration.ofMinutes(3), () -> !query(passed).isEmpty());
+    assertThat(paste("acknowledge.sql")).contains("Acknowledged");
+  }
+
+  void addsAndRemovesASecondService() throws IOException, SQLException {
+    assertThat(paste("billing")).doesNotContain("WARNING");
+    delivers(OutboxWriter.builder().oneTable().table("billing.outbox").build(), "by billing");
+    assertThat(query("SELECT count(*) FROM billing.outbox")).containsExactly("0");
+
+    paste("-X DELETE");
+    assertThat(query("SELECT slot_name FROM pg_replication_slots")).containsExactly("outbox");
   }
 
   private void invalidateTheSlot() throws SQLException {

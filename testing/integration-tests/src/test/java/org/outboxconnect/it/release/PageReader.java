@@ -15,14 +15,19 @@ import java.util.Queue;
 import java.util.regex.Pattern;
 import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.EmbeddedStack;
+import org.outboxconnect.stack.EmbeddedStackBuilder;
 import org.outboxconnect.stack.process.FreePorts;
 
 /**
  * Pastes the commands of a page in their order, and changes only addresses. The worker starts
- * without our plugin, our properties and config providers.
+ * without our plugin and our properties, and has only the config providers of the page's
+ * properties.
  */
 abstract class PageReader implements AutoCloseable {
 
+  static final String SECRETS = "/etc/outbox/secrets";
+
+  final Path secrets;
   final EmbeddedStack stack;
   final Terminal terminal;
   private final String page;
@@ -30,11 +35,21 @@ abstract class PageReader implements AutoCloseable {
 
   PageReader(Path release, Path home, String file) throws IOException, SQLException {
     Path plugins = Files.createDirectory(home.resolve("plugins"));
-    stack =
-        EmbeddedStack.builder().pluginFolder(plugins).workerSetting("config.providers", "").start();
+    secrets = Files.createDirectory(home.resolve("secrets"));
+    String text =
+        Files.readString(CdcPipeline.root().resolve(file)).replace(SECRETS, secrets.toString());
+    EmbeddedStackBuilder builder =
+        EmbeddedStack.builder().pluginFolder(plugins).workerSetting("config.providers", "");
+    if (text.contains("mkdir -p " + secrets)) {
+      blocks(text, "properties")
+          .get(0)
+          .lines()
+          .map(line -> line.split("=", 2))
+          .forEach(setting -> builder.workerSetting(setting[0], setting[1]));
+    }
+    stack = builder.start();
     page =
-        Files.readString(CdcPipeline.root().resolve(file))
-            .replace("5432", Integer.toString(stack.postgres().port()))
+        text.replace("5432", Integer.toString(stack.postgres().port()))
             .replace("db.example.com", stack.postgres().host())
             .replace("/opt/connect/plugins", plugins.toString())
             .replace("http://localhost:8083", stack.connect().worker(0).restUrl())
@@ -95,6 +110,10 @@ abstract class PageReader implements AutoCloseable {
   }
 
   final List<String> blocks(String language) {
+    return blocks(page, language);
+  }
+
+  private static List<String> blocks(String page, String language) {
     return Pattern.compile("(?ms)^```" + language + "\n(.*?)^```$")
         .matcher(page)
         .results()

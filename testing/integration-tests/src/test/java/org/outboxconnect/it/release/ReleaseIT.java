@@ -75,7 +75,8 @@ class ReleaseIT {
       user.getsAnAlert();
       user.findsOnlyTheTableAndThePublication();
       user.addsAnInboxAndDeletesOldRows();
-      user.restartsAfterALostSlot();
+      user.repairsALostSlot();
+      user.addsAndRemovesASecondService();
       user.movesToTheFullInstallation();
       user.movesTheInbox();
 
