@@ -25,8 +25,8 @@ import org.outboxconnect.contract.internal.Topics;
  *     the resulting name is invalid
  * @param explicit the topics that an event may name explicitly, instead of getting its topic from
  *     its aggregate type; null if only the database or the relay checks explicit topics
- * @param isOneTable whether the writer uses the one-table setup. Its relay, Debezium's {@code
- *     PostgresConnector}, delivers only JSON events that get their topic from their aggregate type
+ * @param isOneTable whether the writer uses the one-table setup. Its connector delivers only events
+ *     that get their topic from their aggregate type
  */
 record EventRules(TopicPattern topics, @Nullable ExplicitTopics explicit, boolean isOneTable) {
 
@@ -66,11 +66,6 @@ record EventRules(TopicPattern topics, @Nullable ExplicitTopics explicit, boolea
       throw new EventFault(
           "it has an explicit topic, which the one-table setup cannot deliver",
           "let the aggregate type choose the topic, or move to the full installation as in docs/guides/one-table.md");
-    }
-    if (!event.isJson()) {
-      throw new EventFault(
-          "it is binary or a tombstone, which the one-table setup cannot deliver",
-          "use a JSON payload, or move to the full installation as in docs/guides/one-table.md");
     }
   }
 

@@ -5,6 +5,7 @@ import java.util.List;
 import org.outboxconnect.client.internal.jdbc.Call;
 import org.outboxconnect.client.internal.jdbc.OneTableSql;
 import org.outboxconnect.client.internal.jdbc.TableName;
+import org.outboxconnect.contract.internal.postgresql.OneTable;
 
 /**
  * Turns a failed write into an exception whose advice fits the one-table setup. That setup consists
@@ -46,6 +47,15 @@ final class OneTableRefusal {
               "a trigger, rule or row-level security policy of %s has skipped, changed or kept a row"
                   .formatted(name),
               "drop the trigger or rule, or add policies that let this role select and delete the rows that it inserts; to keep rows, use OutboxMode.RETAINED"),
+          refusal.bare());
+    }
+    if (refusal.is("42703", "published_at") && !refusal.isInFunction()) {
+      return new MissingSchemaException(
+          refusal.message(
+              "no replication slot would carry the events, and %s lacks the column published_at, which the writer needs to keep them"
+                  .formatted(name),
+              "run ALTER TABLE %s ADD published_at timestamptz, and then %s"
+                  .formatted(table.quoted(), OneTable.REPAIR)),
           refusal.bare());
     }
     return switch (refusal.state()) {

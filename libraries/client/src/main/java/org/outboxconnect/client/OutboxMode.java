@@ -5,7 +5,7 @@ package org.outboxconnect.client;
  * the caller's transaction commits. Each call of the writer takes one round trip to the database,
  * and one more if the writer locks aggregates. The remarks below about slots and housekeeping apply
  * only to the full installation, not to a writer that is built with {@link
- * OutboxWriter.Builder#oneTable}.
+ * OutboxWriter.Builder#oneTable()}.
  */
 public enum OutboxMode {
 

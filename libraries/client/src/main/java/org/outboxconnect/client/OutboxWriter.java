@@ -14,6 +14,7 @@ import org.outboxconnect.client.internal.Backend;
 import org.outboxconnect.client.internal.PayloadReference;
 import org.outboxconnect.client.internal.StandardBackend;
 import org.outboxconnect.client.internal.event.TopicPattern;
+import org.outboxconnect.client.internal.jdbc.SlotCheck;
 import org.outboxconnect.client.internal.jdbc.TableName;
 import org.outboxconnect.client.internal.tracing.TraceSource;
 import org.outboxconnect.contract.internal.ExplicitTopics;
@@ -27,7 +28,7 @@ import org.outboxconnect.contract.internal.ExplicitTopics;
  * connection only on the calling thread, and never keeps, commits or closes it.
  *
  * <p>On PostgreSQL, the writer calls the write functions of a full installation. For a database
- * that has only an outbox table, use {@link Builder#oneTable}.
+ * that has only an outbox table, use {@link Builder#oneTable()}.
  *
  * <p>The writer also supports MySQL, MariaDB and the other databases that have an {@link
  * org.outboxconnect.sql.SqlDialect}. It detects the database from the connection. In those
@@ -71,7 +72,7 @@ public final class OutboxWriter {
             builder.maxPayloadBytes, builder.topicPattern, builder.large, true, Integer.MAX_VALUE);
     PostgresWrites writes =
         builder.isOneTable
-            ? new OneTableWrites(builder.table, builder.mode)
+            ? new OneTableWrites(builder.table, builder.slots, builder.mode)
             : new FunctionWrites(builder.table.function(builder.mode.functionSuffix()));
     statements = new WriteStatements(writes, builder.locksAggregates);
     inserts =
@@ -283,6 +284,7 @@ public final class OutboxWriter {
     private @Nullable PayloadSerializer serializer;
     private boolean locksAggregates;
     private boolean isOneTable;
+    private SlotCheck slots = SlotCheck.SAME_NAME;
 
     private Builder() {}
 
@@ -309,15 +311,20 @@ public final class OutboxWriter {
     }
 
     /**
-     * Writes to a plain PostgreSQL table that Debezium's own connector reads, instead of calling
-     * the write functions of a full installation. A call sends an {@code INSERT} and a {@code
-     * DELETE}, or only the {@code INSERT} in mode {@link OutboxMode#RETAINED}. With pgjdbc, that is
-     * one round trip. The role needs {@code INSERT}, {@code DELETE} and {@code SELECT (id)}.
+     * Writes to a plain PostgreSQL table whose inserts a connector reads from the WAL, instead of
+     * calling the write functions of a full installation. A call sends an {@code INSERT} and a
+     * {@code DELETE}, or only the {@code INSERT} in mode {@link OutboxMode#RETAINED}. With pgjdbc,
+     * that is one round trip. The role needs {@code INSERT}, {@code DELETE} and {@code SELECT
+     * (id)}.
      *
-     * <p>This setup has Debezium's guarantees and no more: <b>an event is lost unless a usable
-     * replication slot exists the whole time between the event's write and its delivery</b>. Binary
-     * payloads, tombstones and events that name their own topic are refused with {@link
-     * InvalidEventException}, and {@link #build} refuses {@link OutboxMode#WAL_MESSAGE}.
+     * <p>The writer deletes a row only if a replication slot will carry it. That is a usable {@code
+     * pgoutput} slot of this database, which has the name of a publication that lists the table and
+     * publishes all its inserts. Otherwise the row stays in the table until {@code
+     * schema/one-table/repair.sql} sends it, and the writer logs why. <b>An event that already
+     * waits in a slot is lost with that slot.</b>
+     *
+     * <p>Events that name their own topic are refused with {@link InvalidEventException}, and
+     * {@link #build} refuses {@link OutboxMode#WAL_MESSAGE}.
      *
      * <p>Such a writer cannot write to the outbox table of a full installation. It can write to an
      * adopted table, which is a table of yours with a trigger that forwards each insert to a full
@@ -326,6 +333,20 @@ public final class OutboxWriter {
     public Builder oneTable() {
       isOneTable = true;
       return this;
+    }
+
+    /**
+     * Like {@link #oneTable()}, but relies only on this slot and this publication. Use it if their
+     * names differ, or if another reader's slot and publication also include the table.
+     *
+     * @param slot the connector's {@code slot.name}
+     * @param publication the connector's {@code publication.name}
+     * @throws IllegalArgumentException if PostgreSQL would not accept a name
+     */
+    public Builder oneTable(String slot, String publication) {
+      slots =
+          SlotCheck.of(requireNonNull(slot, "slot"), requireNonNull(publication, "publication"));
+      return oneTable();
     }
 
     /** Sets how events are written. The default is {@link OutboxMode#TRANSIENT}. */
@@ -448,7 +469,7 @@ public final class OutboxWriter {
     /**
      * Builds the writer.
      *
-     * @throws IllegalStateException if {@link #oneTable} is combined with {@link
+     * @throws IllegalStateException if {@link #oneTable()} is combined with {@link
      *     OutboxMode#WAL_MESSAGE}
      */
     public OutboxWriter build() {

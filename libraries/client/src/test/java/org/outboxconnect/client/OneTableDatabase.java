@@ -14,7 +14,7 @@ import org.outboxconnect.client.DecodedChange.DecodedEvent;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** A database in which each test starts with the SQL file of the one-table setup and a new slot. */
+/** A database in which each test starts with the SQL files of the one-table setup. */
 public final class OneTableDatabase
     implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback {
 
@@ -28,8 +28,12 @@ public final class OneTableDatabase
 
   /** The packaged file, with its grant for this role. */
   static String script(String role) throws IOException {
-    Path file = Path.of(System.getProperty("outbox.root"), "schema/one-table/outbox.sql");
-    return Files.readString(file).replace("my_service", role);
+    return file("outbox.sql").replace("my_service", role);
+  }
+
+  /** One of the setup's packaged files. */
+  static String file(String name) throws IOException {
+    return Files.readString(Path.of(System.getProperty("outbox.root"), "schema/one-table", name));
   }
 
   @Override
@@ -43,13 +47,14 @@ public final class OneTableDatabase
     execute("DROP SCHEMA public CASCADE; CREATE SCHEMA public");
     execute("GRANT USAGE ON SCHEMA public TO PUBLIC");
     execute(script(service)); // in one transaction, as a migration tool runs it
-    execute("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+    execute(file("repair.sql"));
   }
 
   @Override
   public void afterEach(ExtensionContext context) throws SQLException {
-    execute("SELECT pg_drop_replication_slot('outbox')");
-    execute("DROP PUBLICATION outbox");
+    execute(
+        "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE database = current_database()");
+    execute("DROP PUBLICATION IF EXISTS outbox");
   }
 
   PostgresServer server() {

@@ -21,9 +21,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.client.DecodedChange.DecodedEvent;
 import org.outboxconnect.client.internal.jdbc.OneTableSql;
 import org.outboxconnect.client.internal.jdbc.Pgjdbc;
+import org.outboxconnect.client.internal.jdbc.SlotCheck;
 import org.outboxconnect.client.internal.jdbc.TableName;
 import org.outboxconnect.client.internal.jdbc.TextArrays;
 import org.outboxconnect.client.internal.jdbc.TransactionStatus;
+import org.outboxconnect.contract.internal.PayloadFormat;
+import org.outboxconnect.contract.internal.postgresql.OneTable;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PgBouncer;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -36,6 +39,13 @@ import org.postgresql.ds.PGSimpleDataSource;
 class OneTableWriterIT {
 
   @RegisterExtension static final OneTableDatabase database = new OneTableDatabase("one_table");
+
+  @RegisterExtension final CapturedLog log = new CapturedLog();
+
+  private static final String DROP_SLOT = "SELECT pg_drop_replication_slot('outbox')";
+
+  private static final String STAYED =
+      "SELECT event_type FROM outbox WHERE %s ORDER BY published_at".formatted(OneTable.STAYED);
 
   private static final String TRACEPARENT =
       "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
@@ -94,6 +104,172 @@ class OneTableWriterIT {
   }
 
   @ParameterizedTest
+  @EnumSource
+  void should_keep_rows_without_a_slot_until_the_repair_sends_them(Route route) throws Exception {
+    OutboxWriter retaining = OutboxWriter.builder().oneTable().mode(OutboxMode.RETAINED).build();
+    database.execute(DROP_SLOT);
+    try (Connection connection = database.begin()) {
+      route.write(writer, connection, numbered(0, 1));
+      route.write(retaining, connection, numbered(1, 3));
+      route.write(writer, connection, numbered(3, 50));
+      route.write(retaining, connection, numbered(50, 51));
+      connection.commit();
+    }
+    assertThat(database.query(STAYED)).hasSize(51);
+    List<String> created = database.query("SELECT DISTINCT created_at FROM outbox");
+
+    database.execute(OneTableDatabase.file("repair.sql"));
+
+    assertThat(relayedTypes()).containsExactlyElementsOf(types(0, 51));
+    assertThat(database.query("SELECT event_type FROM outbox"))
+        .containsExactlyInAnyOrder("1", "2", "50");
+    assertThat(database.query(STAYED)).isEmpty();
+    assertThat(database.query("SELECT DISTINCT created_at FROM outbox")).isEqualTo(created);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          SELECT pg_drop_replication_slot('outbox')                    | no pgoutput slot
+          ALTER PUBLICATION outbox DROP TABLE outbox                   | no publication lists
+          DROP PUBLICATION outbox                                      | no publication lists
+          ALTER PUBLICATION outbox SET (publish = 'update')            | omits inserts
+          ALTER PUBLICATION outbox SET TABLE outbox WHERE (id IS NULL) | row filter
+          """)
+  void should_keep_rows_and_say_why_although_the_snapshot_is_older_than_the_fault(
+      String fault, String reason) throws SQLException {
+    try (Connection old = database.begin();
+        Connection recent = database.begin()) {
+      old.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
+      TestDatabase.execute(old, "SELECT 1");
+      database.execute(fault);
+
+      int next = 0;
+      for (Connection connection : List.of(recent, old)) {
+        for (Route route : Route.values()) {
+          route.write(writer, connection, numbered(next, ++next));
+        }
+        connection.commit();
+      }
+    }
+
+    assertThat(database.query(STAYED)).containsExactlyElementsOf(types(0, 6));
+    assertThat(log.lines())
+        .singleElement()
+        .asString()
+        .contains("WARNING Events stay in table \"outbox\"", reason, OneTable.REPAIR);
+  }
+
+  @Test
+  void should_delete_rows_after_a_change_of_the_publication_was_rolled_back() throws SQLException {
+    OutboxWriter retaining = OutboxWriter.builder().oneTable().mode(OutboxMode.RETAINED).build();
+    try (Connection owner = database.beginAsOwner();
+        Connection connection = database.begin()) {
+      TestDatabase.execute(owner, "DROP PUBLICATION outbox");
+      owner.rollback();
+      for (Route route : Route.values()) {
+        route.write(writer, connection, numbered(0, 2));
+        route.write(retaining, connection, numbered(2, 3));
+      }
+      connection.commit();
+    }
+
+    assertThat(database.relayed()).hasSize(9);
+    assertThat(database.query("SELECT published_at FROM outbox")).hasSize(3).containsOnlyNulls();
+  }
+
+  @Test
+  void should_rely_on_a_slot_of_another_name_only_if_the_builder_names_it() throws SQLException {
+    database.execute(DROP_SLOT);
+    database.execute("SELECT pg_create_logical_replication_slot('one_table_other', 'pgoutput')");
+    OutboxWriter named = OutboxWriter.builder().oneTable("one_table_other", "outbox").build();
+    OutboxWriter wrong = OutboxWriter.builder().oneTable("one_table_other", "it's").build();
+    try (Connection connection = database.begin()) {
+      writer.appendAll(connection, numbered(0, 1));
+      named.appendAll(connection, numbered(1, 2));
+      wrong.appendAll(connection, numbered(2, 3));
+      connection.commit();
+    }
+
+    assertThat(database.query(STAYED)).containsExactly("0", "2");
+  }
+
+  @Test
+  void should_not_rely_on_a_temporary_slot_or_that_of_another_database() throws SQLException {
+    database.execute(DROP_SLOT);
+    String create = "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput', %s)";
+    try (Connection other = database.server().connect();
+        Connection owner = database.beginAsOwner();
+        Connection connection = database.begin()) {
+      TestDatabase.execute(other, create.formatted(false));
+      writer.appendAll(connection, numbered(0, 1));
+      connection.commit();
+      TestDatabase.execute(other, DROP_SLOT);
+      TestDatabase.execute(owner, create.formatted(true));
+      writer.appendAll(connection, numbered(1, 2));
+      connection.commit();
+      TestDatabase.execute(owner, DROP_SLOT);
+    }
+
+    assertThat(database.query(STAYED)).containsExactly("0", "1");
+  }
+
+  @Test
+  void should_need_only_six_columns_and_no_system_view_until_a_row_must_stay() throws SQLException {
+    database.execute("ALTER TABLE outbox DROP created_at, DROP published_at");
+    try (Connection owner = database.beginAsOwner()) {
+      TestDatabase.execute(owner, "REVOKE ALL ON pg_replication_slots FROM PUBLIC");
+      TestDatabase.execute(owner, "SET LOCAL ROLE " + database.service());
+      for (Route route : Route.values()) {
+        route.write(writer, owner, numbered(0, 2));
+      }
+      owner.rollback();
+    }
+
+    database.execute(DROP_SLOT);
+    for (Route route : Route.values()) {
+      try (Connection connection = database.begin()) {
+        assertThatThrownBy(() -> route.write(writer, connection, numbered(0, 1)))
+            .hasMessageContaining(route == Route.COMMANDS ? "published_at" : "ADD published_at");
+        assertThat(Pgjdbc.statusOf(connection)).isEqualTo(TransactionStatus.ABORTED);
+      }
+    }
+  }
+
+  @Test
+  void should_store_binary_payloads_and_tombstones_as_the_full_installation_does()
+      throws SQLException {
+    OutboxEvent binary = anEvent().payloadBytes(new byte[] {0, -1}, "a/b").build();
+    try (Connection connection = database.begin()) {
+      writer.appendAll(connection, List.of(binary, anEvent().tombstone().build()));
+      connection.commit();
+    }
+
+    assertThat(database.relayed())
+        .allMatch(event -> event.headers().contains(PayloadFormat.MARKER))
+        .extracting(DecodedEvent::payload)
+        .containsExactly("\"AP8=\"", "null");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PGJDBC", "COMMANDS"})
+  void should_stop_scanning_the_table_in_a_long_transaction(Route route) throws SQLException {
+    database.execute("VACUUM ANALYZE outbox");
+    try (Connection connection = database.begin()) {
+      for (int call = 0; call < 2000; call++) {
+        route.write(writer, connection, numbered(0, 1));
+      }
+
+      String scans = "SELECT seq_scan FROM pg_stat_xact_user_tables WHERE relname = 'outbox'";
+      assertThat(Integer.parseInt(TestDatabase.query(connection, scans).get(0)))
+          .isBetween(100, 1300);
+    }
+  }
+
+  @ParameterizedTest
   @ValueSource(ints = {1, 200})
   void should_write_with_the_trace_context_in_one_round_trip(int events) throws Exception {
     OutboxWriter traced =
@@ -109,11 +285,12 @@ class OneTableWriterIT {
       try (Connection connection = source.getConnection()) {
         connection.setAutoCommit(false);
         TestDatabase.execute(connection, "SELECT 1"); // so that BEGIN is not counted
+        wire.forget();
         for (int call = 0; call < 12; call++) { // the driver prepares from the fifth use on
-          wire.forget();
           traced.appendAll(connection, numbered(0, events));
-          assertThat(wire.roundTrips()).as("call %d: %s", call, wire.sent()).isOne();
         }
+        // One call in 251 also checks the plan of the DELETE, and may discard it.
+        assertThat(wire.roundTrips()).as("%s", wire.sent()).isBetween(12L, 14L);
         connection.commit();
       }
     }
@@ -266,13 +443,16 @@ class OneTableWriterIT {
       TestDatabase.execute(owner, SchemaScripts.ADMIN.scripts().get(0).text()); // the roles
       TestDatabase.execute(owner, "CALL outbox_adopt('public.outbox', send_unpublished => true)");
     }
+    database.execute(DROP_SLOT);
 
     try (Connection connection = database.begin()) {
-      OutboxWriter.builder().oneTable().build().appendAll(connection, numbered(0, 2));
+      for (Route route : Route.values()) {
+        route.write(writer, connection, numbered(2 * route.ordinal(), 2 * route.ordinal() + 2));
+      }
       connection.commit();
     }
     assertThat(database.query("SELECT event_type FROM full_one.outbox ORDER BY position"))
-        .containsExactly("0", "1");
+        .containsExactlyElementsOf(types(0, 6));
     assertThat(database.query("SELECT id FROM public.outbox")).isEmpty();
   }
 
@@ -304,7 +484,10 @@ class OneTableWriterIT {
   }
 
   private static void assertPlansNoScan(Connection connection) throws SQLException {
-    String insert = OneTableSql.forOneEvent(TableName.parse("outbox")).insert();
+    String insert =
+        new OneTableSql(TableName.parse("outbox"), SlotCheck.SAME_NAME, false)
+            .forOneEvent()
+            .insert();
 
     assertThat(TestDatabase.query(connection, "EXPLAIN (COSTS OFF) " + insert.replace("?", "NULL")))
         .containsExactly("Insert on outbox", "  ->  Result");
@@ -321,7 +504,8 @@ class OneTableWriterIT {
                 return false;
               }
               if (method.getName().equals("prepareStatement")) {
-                assertThat((String) arguments[0]).doesNotContain(";");
+                String withoutLiterals = ((String) arguments[0]).replaceAll("'[^']*'", "");
+                assertThat(withoutLiterals).doesNotContain(";");
               }
               try {
                 return method.invoke(driver, arguments);

@@ -143,20 +143,21 @@ class OutboxWriterRefusalsTest {
   void should_send_and_upload_nothing_when_the_one_table_setup_cannot_deliver_an_event() {
     MemoryStore store = new MemoryStore();
     OutboxWriter oneTable = OutboxWriter.builder().oneTable().payloadStore(store, 0, 100).build();
-    List<OutboxEvent> events =
-        List.of(
-            anEvent().payloadBytes(new byte[1], "a/b").build(),
-            anEvent().tombstone().build(),
-            anEvent().topic("orders").build());
+    List<OutboxEvent> batch = List.of(anEvent().build(), anEvent().topic("orders").build());
 
-    for (OutboxEvent event : events) {
-      List<OutboxEvent> batch = List.of(anEvent().build(), event);
-      assertThatThrownBy(() -> oneTable.appendAll(connection, batch))
-          .isInstanceOf(InvalidEventException.class)
-          .hasMessageContainingAll("index 1 of 2", "the one-table setup cannot deliver");
-      assertThatThrownBy(() -> oneTable.commands(batch)).isInstanceOf(InvalidEventException.class);
-    }
+    assertThatThrownBy(() -> oneTable.appendAll(connection, batch))
+        .isInstanceOf(InvalidEventException.class)
+        .hasMessageContainingAll("index 1 of 2", "the one-table setup cannot deliver");
+    assertThatThrownBy(() -> oneTable.commands(batch)).isInstanceOf(InvalidEventException.class);
     assertThat(store.objects()).isEmpty();
+  }
+
+  @Test
+  void should_refuse_a_name_that_no_slot_or_publication_can_have() {
+    assertThatThrownBy(() -> OutboxWriter.builder().oneTable("Billing", "billing"))
+        .hasMessageContainingAll("Slot [Billing]", "slot.name");
+    assertThatThrownBy(() -> OutboxWriter.builder().oneTable("billing", "b".repeat(64)))
+        .hasMessageContaining("publication.name");
   }
 
   @Test

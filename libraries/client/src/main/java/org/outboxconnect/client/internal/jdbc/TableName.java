@@ -91,12 +91,17 @@ public record TableName(String schema, String table) {
     return function("");
   }
 
-  /**
-   * Returns the table's quoted name as an SQL string literal. The literal uses the E'...' syntax,
-   * so its meaning does not depend on the setting standard_conforming_strings.
-   */
+  /** Returns the table's quoted name as an SQL string literal. */
   String literal() {
-    return "E'" + quoted().replace("\\", "\\\\").replace("'", "''") + "'";
+    return literal(quoted());
+  }
+
+  /**
+   * Returns a text as an SQL string literal. The literal uses the E'...' syntax, so its meaning
+   * does not depend on the setting standard_conforming_strings.
+   */
+  static String literal(String text) {
+    return "E'" + text.replace("\\", "\\\\").replace("'", "''") + "'";
   }
 
   private static String quote(String identifier) {
