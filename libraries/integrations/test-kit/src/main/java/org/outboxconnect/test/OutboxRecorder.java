@@ -21,7 +21,8 @@ import org.outboxconnect.sql.internal.Table;
  * needs no Kafka and no relay, and does not interfere with a relay that is running. Thread-safe.
  *
  * <p>On PostgreSQL, the first recorder of an outbox adds the trigger {@code outbox_test_notify} to
- * the outbox table. That needs the privileges of the table's owner.
+ * the outbox table. That needs the privileges of the table's owner. The table of the one-table
+ * setup works too, with or without a replication slot.
  *
  * <p>If the outbox's relay is configured for logical decoding messages, events in the mode {@code
  * WAL_MESSAGE} bypass the table and its triggers. The recorder then reads a temporary replication

@@ -29,8 +29,17 @@ record OutboxTable(
                SELECT FROM pg_proc WHERE pronamespace = relnamespace AND proname = relname || '_emit'
                  AND prosrc LIKE '%pg_logical_emit_message(%')
       FROM pg_class AS class JOIN pg_namespace AS home ON home.oid = relnamespace
-      WHERE class.oid = to_regclass(?)
-        AND EXISTS (SELECT FROM pg_proc WHERE pronamespace = relnamespace AND proname = relname || '_append')
+      WHERE class.oid = to_regclass(?) AND
+      """;
+
+  private static final String OF_FULL_INSTALLATION =
+      "EXISTS (SELECT FROM pg_proc WHERE pronamespace = relnamespace AND proname = relname || '_append')";
+
+  /** Accepts the table of the one-table setup, which has no functions. */
+  private static final String WITH_EVENT_COLUMNS =
+      """
+      relkind IN ('r', 'p') AND 6 = (SELECT count(*) FROM pg_attribute WHERE attrelid = class.oid
+        AND attname IN ('id', 'aggregate_type', 'aggregate_id', 'event_type', 'payload', 'headers'))
       """;
 
   private static final String HOMES =
@@ -56,12 +65,16 @@ record OutboxTable(
 
   /**
    * Finds an outbox by name, or fails. If the name is the default, {@code outbox}, and the search
-   * path has no such outbox, this method also looks in the schema {@code outbox_connect}.
+   * path has no such outbox, this method also looks in the schema {@code outbox_connect}. A full
+   * installation takes precedence over a plain table, which it may have adopted.
    */
   static OutboxTable find(Session session, String table) throws SQLException {
-    List<OutboxTable> found = read(session, table);
+    List<OutboxTable> found = read(session, table, OF_FULL_INSTALLATION);
     if (found.isEmpty() && table.equals("outbox")) {
-      found = read(session, Installations.OWN_SCHEMA + ".outbox");
+      found = read(session, Installations.OWN_SCHEMA + ".outbox", OF_FULL_INSTALLATION);
+    }
+    if (found.isEmpty()) {
+      found = read(session, table, WITH_EVENT_COLUMNS);
     }
     if (found.isEmpty()) {
       throw new IllegalStateException(
@@ -73,9 +86,10 @@ record OutboxTable(
     return found.get(0);
   }
 
-  private static List<OutboxTable> read(Session session, String table) throws SQLException {
+  private static List<OutboxTable> read(Session session, String table, String condition)
+      throws SQLException {
     return session.query(
-        QUERY,
+        QUERY + condition,
         row ->
             new OutboxTable(
                 row.getLong(1),

@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.outboxconnect.client.InboxOutcome.DUPLICATE;
 import static org.outboxconnect.client.InboxOutcome.FIRST_TIME;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxMode;
@@ -77,6 +81,42 @@ class OutboxRecorderIT {
     stock.close();
     logical.close();
     folder.close();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void should_record_each_event_of_the_one_table_setup_once(boolean hasSlot) throws Exception {
+    PostgresServer server = hasSlot ? logical : stock;
+    server.createDatabase("one_table");
+    dataSource = server.dataSource("one_table");
+    Path files = Path.of(System.getProperty("outbox.root"), "schema/one-table");
+    try (Connection owner = dataSource.getConnection();
+        Statement statement = owner.createStatement()) {
+      statement.execute("SET outbox.service_role = " + server.user());
+      statement.execute("SET outbox.publication_name = one_table");
+      statement.execute(Files.readString(files.resolve("outbox.sql")));
+      if (hasSlot) {
+        statement.execute(Files.readString(files.resolve("repair.sql")));
+      }
+    }
+
+    try (OutboxRecorder recorder = OutboxRecorder.start(dataSource);
+        Connection connection = begin()) {
+      OutboxWriter.Builder writers = OutboxWriter.builder().oneTable();
+      OutboxEvent.Builder order = OutboxEvent.builder().aggregateType("order").aggregateId("1");
+      writers.build().append(connection, order.eventType("Deleted").tombstone().build());
+      writers
+          .mode(OutboxMode.RETAINED)
+          .build()
+          .append(connection, OutboxEvent.of("order", "1", "Retained", "{}"));
+      connection.commit();
+
+      assertThat(types(recorder.events())).containsExactly("Deleted", "Retained");
+    } finally {
+      if (hasSlot) {
+        run("SELECT pg_drop_replication_slot('one_table')");
+      }
+    }
   }
 
   @ParameterizedTest
