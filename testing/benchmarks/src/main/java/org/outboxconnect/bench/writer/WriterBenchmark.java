@@ -175,7 +175,7 @@ public final class WriterBenchmark implements Benchmark {
                 cpu("uncached_copying_vs_released", "uncached_copying", "uncached_released"),
                 cost("wal_message", "handwritten", "_1_cpu").withBar(1.35),
                 cost("one_table", "handwritten", "_1"),
-                cost("one_table", "handwritten", "_1_cpu").withBar(1.1),
+                cost("one_table", "handwritten", "_1_cpu").withBar(1.2),
                 cost("transient", "plain_insert", "_1"),
                 cost("transient", "plain_insert", "_1_cpu"),
                 amongOurs("copying_vs_transient_1", "copying_1", "transient_1").withBar(1.5),

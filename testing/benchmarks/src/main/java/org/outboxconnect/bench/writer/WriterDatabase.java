@@ -11,6 +11,7 @@ import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import org.outboxconnect.contract.internal.postgresql.OneTable;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.WorkFolder;
@@ -33,10 +34,10 @@ final class WriterDatabase implements AutoCloseable {
   private static final String SERVICE = "service";
 
   /**
-   * The one-table setup has its own database, because it names its table and publication as the
-   * full installation does.
+   * The database of the one-table setup, and the name of its slot and publication. It has its own
+   * database, because it names its table as the full installation does.
    */
-  private static final String ONE_TABLE_DATABASE = "one_table";
+  private static final String ONE_TABLE = "one_table";
 
   /** The database with the schema of 0.7.0, and the name of its slot and publication. */
   private static final String RELEASED = "released";
@@ -64,6 +65,7 @@ final class WriterDatabase implements AutoCloseable {
   private final PostgresServer postgres;
   private final Connection admin;
   private final Connection releasedAdmin;
+  private final Connection oneTableAdmin;
 
   WriterDatabase(Path root) throws IOException, SQLException {
     String oneTableSql = Files.readString(root.resolve("schema/one-table/outbox.sql"));
@@ -108,8 +110,12 @@ final class WriterDatabase implements AutoCloseable {
             .formatted(COPYING));
     // As a healthy connector does, which keeps the default outbox from copying.
     execute("SELECT outbox_beat() FROM set_config('outbox.healthy_age', '1 day', true)");
-    postgres.createDatabase(ONE_TABLE_DATABASE);
-    executeInOneTableDatabase(oneTableSql.replace("my_service", SERVICE));
+    postgres.createDatabase(ONE_TABLE);
+    oneTableAdmin = postgres.dataSource(ONE_TABLE).getConnection();
+    execute(oneTableAdmin, "SET outbox.service_role = " + SERVICE);
+    execute(oneTableAdmin, "SET outbox.publication_name = " + ONE_TABLE);
+    execute(oneTableAdmin, oneTableSql);
+    execute(oneTableAdmin, Files.readString(root.resolve(OneTable.REPAIR)));
     postgres.createDatabase(RELEASED);
     releasedAdmin = postgres.dataSource(RELEASED).getConnection();
     installReleased();
@@ -144,7 +150,7 @@ final class WriterDatabase implements AutoCloseable {
 
   /** The same, to the database of the one-table setup. */
   Connection connectToOneTable() throws SQLException {
-    return DriverManager.getConnection(postgres.jdbcUrl(ONE_TABLE_DATABASE), SERVICE, SERVICE);
+    return DriverManager.getConnection(postgres.jdbcUrl(ONE_TABLE), SERVICE, SERVICE);
   }
 
   /** The same, to the database with the schema of 0.7.0. */
@@ -165,12 +171,13 @@ final class WriterDatabase implements AutoCloseable {
   void reset() throws SQLException {
     makeSlot(admin, "outbox");
     makeSlot(releasedAdmin, RELEASED);
+    makeSlot(oneTableAdmin, ONE_TABLE);
     execute(
         "TRUNCATE outbox, outbox_copies, %s, %s"
             .formatted(ADOPTED, String.join(", ", OTHER_OUTBOXES)));
     execute("TRUNCATE %s, %s".formatted(HANDWRITTEN, INSERT_ONLY));
     execute(releasedAdmin, "TRUNCATE outbox, outbox_copies");
-    executeInOneTableDatabase("TRUNCATE outbox");
+    execute(oneTableAdmin, "TRUNCATE outbox");
     execute("CHECKPOINT");
     readSlot(admin, "outbox");
     readSlot(releasedAdmin, RELEASED);
@@ -216,6 +223,9 @@ final class WriterDatabase implements AutoCloseable {
         END $$""";
     execute(admin, check.formatted(COPYING));
     execute(releasedAdmin, check.formatted("outbox"));
+    execute(
+        oneTableAdmin,
+        "DO $$ BEGIN ASSERT NOT EXISTS (TABLE outbox), 'Rows have stayed in the one-table setup'; END $$");
   }
 
   /** Bytes of WAL that have been written so far. */
@@ -225,12 +235,6 @@ final class WriterDatabase implements AutoCloseable {
             statement.executeQuery("SELECT (pg_current_wal_insert_lsn() - '0/0')::bigint")) {
       rows.next();
       return rows.getLong(1);
-    }
-  }
-
-  private void executeInOneTableDatabase(String sql) throws SQLException {
-    try (Connection superuser = postgres.dataSource(ONE_TABLE_DATABASE).getConnection()) {
-      execute(superuser, sql);
     }
   }
 
