@@ -132,7 +132,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Events from {{ $labels.schema }}.{{ $labels.table }} on {{ $labels.server }} may have been lost'
-          description: 'A slot was dropped, recreated or advanced; see outbox_status.possible_gap. Acknowledge the gap with outbox_clear_gap().'
+          description: 'A slot was dropped, recreated or advanced; the status page of the monitor names the period. Acknowledge the gap with outbox_clear_gap(), or in the one-table setup with schema/one-table/acknowledge.sql.'
           runbook_url: docs/runbooks/OutboxPossibleGap.md
       - alert: OutboxStatusUnknown
         expr: subject:outbox_finding_severity:held{finding="status_unknown"} == 1
@@ -170,7 +170,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Delivery has stopped: slot {{ $labels.slot }} on {{ $labels.server }} is invalidated'
-          description: 'PostgreSQL removed WAL that the slot needed, or invalidated it for another reason. In the one-table setup, follow docs/guides/one-table.md#after-a-lost-slot. In a full installation, run outboxctl recover, which reports how many safety copies it restores. Write events again only if it reports a possible gap.'
+          description: 'PostgreSQL removed WAL that the slot needed, or invalidated it for another reason. In the one-table setup, the events that waited in the slot are lost, and later ones stay as rows until you run schema/one-table/repair.sql. In a full installation, run outboxctl recover, which reports how many safety copies it restores. Write events again only if it reports a possible gap.'
           runbook_url: docs/runbooks/OutboxSlotLost.md
       - alert: OutboxSlotUnreserved
         expr: max without (metric) (subject:outbox_gauges:held{metric="outbox_slot_wal_status", outbox_slot_wal_status="unreserved"}) == 1
@@ -185,7 +185,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Delivery has stopped: slot {{ $labels.slot }} on {{ $labels.server }} does not exist'
-          description: 'The slot was dropped, or did not survive a failover, restore or upgrade. In the one-table setup, follow docs/guides/one-table.md#after-a-lost-slot. In a full installation, run outboxctl recover, which reports how many safety copies it restores. Write events again only if it reports a possible gap.'
+          description: 'The slot was dropped, or did not survive a failover, restore or upgrade. In the one-table setup, the events that waited in the slot are lost, and later ones stay as rows until you run schema/one-table/repair.sql. In a full installation, run outboxctl recover, which reports how many safety copies it restores. Write events again only if it reports a possible gap.'
           runbook_url: docs/runbooks/OutboxSlotMissing.md
       - alert: OutboxSlotGap
         expr: subject:outbox_finding_severity:held{finding="gap"} == 3
@@ -206,7 +206,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: 'Events are not reaching slot {{ $labels.slot }} on {{ $labels.server }}'
+          summary: 'Events are not reaching {{ with $labels.slot }}slot {{ . }}{{ else }}any slot{{ end }} on {{ $labels.server }}'
           description: 'The publication is missing, lacks the outbox table, or does not publish inserts.'
           runbook_url: docs/runbooks/OutboxPublicationWrong.md
       - alert: OutboxConnectorSkipsOutbox
@@ -215,7 +215,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Events in slot {{ $labels.slot }} on {{ $labels.server }} are being discarded'
-          description: 'The Debezium connector advances the slot, but its filters or its publication exclude the outbox table.'
+          description: 'The connector advances the slot, but its filters or its publication exclude the outbox table.'
           runbook_url: docs/runbooks/OutboxConnectorSkipsOutbox.md
       - alert: OutboxSlotExhaustion
         expr: |- # a monitor before 0.8.0 exports no threshold
@@ -317,7 +317,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'A standby is not synchronizing a slot: see slot {{ $labels.slot }} on {{ $labels.server }}'
-          description: 'A failover can lose events, and the disk can fill up. The standby has an unused logical slot of its own, or shows no sign of a usable copy.'
+          description: 'A failover can lose events, and the disk can fill up. The standby has an unused logical slot of its own, or shows no sign of a usable copy, or the slot lacks the failover flag.'
           runbook_url: docs/runbooks/OutboxSlotOrphaned.md
       - alert: OutboxSlotUnexpected
         expr: subject:outbox_finding_severity:held{finding="slot_unexpected"} >= 2

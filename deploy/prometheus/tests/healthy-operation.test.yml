@@ -2496,7 +2496,7 @@ tests:
           - exp_labels: {severity: critical, server: main, slot: outbox, outbox_slot_wal_status: lost}
             exp_annotations:
               summary: 'Delivery has stopped: slot outbox on main is invalidated'
-              description: 'PostgreSQL removed WAL that the slot needed, or invalidated it for another reason. In the one-table setup, follow docs/guides/one-table.md#after-a-lost-slot. In a full installation, run outboxctl recover, which reports how many safety copies it restores. Write events again only if it reports a possible gap.'
+              description: 'PostgreSQL removed WAL that the slot needed, or invalidated it for another reason. In the one-table setup, the events that waited in the slot are lost, and later ones stay as rows until you run schema/one-table/repair.sql. In a full installation, run outboxctl recover, which reports how many safety copies it restores. Write events again only if it reports a possible gap.'
               runbook_url: docs/runbooks/OutboxSlotLost.md
       - eval_time: 50m
         alertname: OutboxSlotLost
@@ -2504,5 +2504,5 @@ tests:
           - exp_labels: {severity: critical, server: main, slot: outbox, outbox_slot_wal_status: lost}
             exp_annotations:
               summary: 'Delivery has stopped: slot outbox on main is invalidated'
-              description: 'PostgreSQL removed WAL that the slot needed, or invalidated it for another reason. In the one-table setup, follow docs/guides/one-table.md#after-a-lost-slot. In a full installation, run outboxctl recover, which reports how many safety copies it restores. Write events again only if it reports a possible gap.'
+              description: 'PostgreSQL removed WAL that the slot needed, or invalidated it for another reason. In the one-table setup, the events that waited in the slot are lost, and later ones stay as rows until you run schema/one-table/repair.sql. In a full installation, run outboxctl recover, which reports how many safety copies it restores. Write events again only if it reports a possible gap.'
               runbook_url: docs/runbooks/OutboxSlotLost.md

@@ -80,18 +80,19 @@ final class ConnectorProbe {
     ConnectorSettings settings = settings(connector);
     String state = state(status.get("connector"));
     boolean asks = areOffsetsDue || !isRunning(state, tasks(status));
-    Optional<Lsn> committed =
-        asks && fresh.isPresent() ? committed(connector, settings, time) : Optional.empty();
+    Optional<Json> offsets =
+        asks && fresh.isPresent() ? offsets(connector, settings, time) : Optional.empty();
     return Reading.known(
         new ConnectSample(
             connector,
             state,
             liveness.checked(tasks(status), time),
-            committed.orElse(null),
+            offsets.flatMap(settings::committed).orElse(null),
             rivals(connector, time),
             settings.capture(),
             rest.url(),
-            cause(status)));
+            cause(status),
+            offsets.flatMap(settings::gap).orElse(null)));
   }
 
   /** Whether a connector and all its tasks are running. */
@@ -108,8 +109,12 @@ final class ConnectorProbe {
    * Debezium's {@code lsn.flush.mode} can.
    */
   Optional<Lsn> committed(String connector, ConnectorSettings settings, TimeLeft time) {
+    return offsets(connector, settings, time).flatMap(settings::committed);
+  }
+
+  private Optional<Json> offsets(String connector, ConnectorSettings settings, TimeLeft time) {
     return settings.confirmsByOffsets()
-        ? get(path(connector) + "/offsets", time).value().flatMap(settings::committed)
+        ? get(path(connector) + "/offsets", time).value()
         : Optional.empty();
   }
 

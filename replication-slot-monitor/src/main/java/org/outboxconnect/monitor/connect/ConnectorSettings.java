@@ -7,6 +7,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.contract.internal.postgresql.PossibleGap;
 import org.outboxconnect.monitor.sample.Capture;
 import org.outboxconnect.monitor.sample.Lsn;
 
@@ -17,6 +18,9 @@ import org.outboxconnect.monitor.sample.Lsn;
 record ConnectorSettings(ConnectorModel model) {
 
   static final ConnectorSettings UNKNOWN = new ConnectorSettings(Json.EMPTY);
+
+  /** The fields in which an offset keeps a possible gap. */
+  static final Set<String> GAP_FIELDS = PossibleGap.ofMicros(0, 0).toOffset().keySet();
 
   static final Set<String> KEYS =
       Stream.concat(
@@ -59,12 +63,13 @@ record ConnectorSettings(ConnectorModel model) {
 
   /**
    * Whether the connector confirms to its slot only the LSNs that Connect has stored as offsets.
-   * This holds for {@code OutboxCdcSource}, and for Debezium with the default values of {@code
+   * This holds for our own connectors, and for Debezium with the default values of {@code
    * lsn.flush.mode} and {@code flush.lsn.source}. With other values, the slot's confirmed LSN is
    * independent of the stored offsets, and may be ahead of them.
    */
   boolean confirmsByOffsets() {
     return model.kind() == ConnectorModel.Kind.CDC
+        || model.isOneTable()
         || (!model.isPolling()
             && model.setting("lsn.flush.mode", "connector").equalsIgnoreCase("connector")
             && !model.setting("flush.lsn.source", "true").equalsIgnoreCase("false"));
@@ -75,14 +80,10 @@ record ConnectorSettings(ConnectorModel model) {
    * endpoint. That offset is the highest LSN that the connector may confirm to its slot.
    */
   Optional<Lsn> committed(Json response) {
-    List<Json> partitions = response.get("offsets").elements();
-    return partitions.stream()
-        .filter(
-            each ->
-                model.resumesFrom(each.get("partition").get("server").text(), partitions.size()))
+    return offsets(response)
         // Prefer lsn_commit, the LSN of the newest commit that the connector has read. Before the
         // first commit, use lsn_proc, the LSN of the newest change.
-        .flatMap(each -> Stream.of("lsn_commit", "lsn_proc").map(each.get("offset")::number))
+        .flatMap(each -> Stream.of("lsn_commit", "lsn_proc").map(each::number))
         // Skip 0, which is not a WAL position. A missing field reads as 0, and OutboxCdcSource also
         // stores 0 as the offset of the first fallback rows that it publishes. (A fallback row is
         // an event that is read from the outbox table instead of the slot.)
@@ -91,11 +92,29 @@ record ConnectorSettings(ConnectorModel model) {
         .map(Lsn::new);
   }
 
-  /**
-   * The settings that decide what Debezium's {@code PostgresConnector} captures; null for any other
-   * connector.
-   */
+  /** Extracts the possible gap that {@code OneTableOutboxSource} keeps in its stored offset. */
+  Optional<PossibleGap> gap(Json response) {
+    return offsets(response)
+        .map(
+            offset ->
+                GAP_FIELDS.stream()
+                    .filter(offset.fields()::containsKey)
+                    .collect(Collectors.toMap(field -> field, offset::number)))
+        .flatMap(fields -> PossibleGap.inOffset(fields).stream())
+        .findFirst();
+  }
+
+  private Stream<Json> offsets(Json response) {
+    List<Json> partitions = response.get("offsets").elements();
+    return partitions.stream()
+        .filter(
+            each ->
+                model.resumesFrom(each.get("partition").get("server").text(), partitions.size()))
+        .map(each -> each.get("offset"));
+  }
+
+  /** The settings that decide what the connector captures; null if its class has none. */
   @Nullable Capture capture() {
-    return model.isDebezium() ? Capture.of(model) : null;
+    return Capture.of(model);
   }
 }

@@ -25,10 +25,9 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
  * name is not enough, and neither is a placeholder such as {@code ${env:DB_HOST}}, because other
  * services on a shared cluster use the same slot names and placeholders.
  *
- * <p>There is an exception for a <i>one-table setup</i>, in which Debezium's connector reads a
- * single outbox table without the other tables and functions of Outbox Connect. {@link
- * OffsetMatches} can identify such a connector by comparing the connector's offset with the
- * server's WAL positions.
+ * <p>There is an exception for a <i>one-table setup</i>, in which a connector reads a plain outbox
+ * table without the other tables and functions of Outbox Connect. {@link OffsetMatches} can
+ * identify such a connector by comparing the connector's offset with the server's WAL positions.
  *
  * @param connectors the connectors that certainly belong to a monitored database
  * @param problem why the list may be incomplete; null if it is complete

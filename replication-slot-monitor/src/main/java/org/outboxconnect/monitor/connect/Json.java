@@ -75,7 +75,9 @@ record Json(@Nullable String text, Map<String, Json> fields) {
       } else if (token == JsonToken.VALUE_STRING && name.equals(TRACE)) {
         value = new Json(Traces.cause(parser.getText()), Map.of());
       } else if (token != JsonToken.VALUE_NULL
-          && (KEPT.contains(name) || ConnectorSettings.KEYS.contains(name))) {
+          && (KEPT.contains(name)
+              || ConnectorSettings.GAP_FIELDS.contains(name)
+              || ConnectorSettings.KEYS.contains(name))) {
         value = new Json(parser.getText(), Map.of());
       }
       if (!value.equals(EMPTY) && fields.put(name, value) == null && --budget[0] < 0) {

@@ -22,9 +22,11 @@ import org.outboxconnect.monitor.config.ConfigLoader;
 import org.outboxconnect.monitor.config.MonitorConfig;
 import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.OutboxStatistics;
+import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
 import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.StandaloneTable;
+import org.outboxconnect.monitor.sample.WaitingRows;
 import org.outboxconnect.stack.process.Wait;
 
 /** Connectors that the configuration does not list, or lists without a slot. */
@@ -83,7 +85,14 @@ class DiscoveryTest {
     ServerSample seen = look.sample();
     StandaloneTable table =
         new StandaloneTable(
-            "app", "public", "outbox", new OutboxStatistics(0, 0, 0, 0), List.of(), Set.of());
+            "app",
+            "public",
+            "outbox",
+            new OutboxStatistics(0, 0, 0, 0),
+            List.of(),
+            Set.of(),
+            false,
+            Reading.known(WaitingRows.NONE));
     return new ServerSample(
         seen.takenAt(),
         seen.postgres(),
@@ -91,7 +100,7 @@ class DiscoveryTest {
         seen.around(),
         List.of(),
         Map.of(),
-        seen.discovery().with(List.of(table)));
+        seen.discovery().with(List.of(table), Set.of(), false));
   }
 
   private void deploy(String name, String config) {

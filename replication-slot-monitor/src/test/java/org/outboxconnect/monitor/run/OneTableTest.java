@@ -15,6 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.outboxconnect.contract.internal.postgresql.GapNotes;
+import org.outboxconnect.contract.internal.postgresql.PossibleGap;
 import org.outboxconnect.monitor.Look;
 import org.outboxconnect.monitor.Scene;
 import org.outboxconnect.monitor.config.SlotSelection;
@@ -31,6 +33,7 @@ import org.outboxconnect.monitor.sample.Publication;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.StandaloneTable;
+import org.outboxconnect.monitor.sample.WaitingRows;
 import org.outboxconnect.monitor.status.Finding;
 import org.outboxconnect.monitor.status.MonitorStatus;
 import org.outboxconnect.monitor.status.ServerStatus;
@@ -54,6 +57,7 @@ class OneTableTest {
   private String database = "app";
   private List<String> publications = List.of("outbox");
   private List<OutboxSample> configured = List.of();
+  private GapNotes notes = GapNotes.NONE;
   private Discovery discovery;
   private MonitorStatus status;
   private Map<String, ConnectSample> otherConnectors = Map.of();
@@ -210,6 +214,75 @@ class OneTableTest {
     }
   }
 
+  @Test
+  void should_name_a_gap_until_it_is_acknowledged_although_the_offset_is_rarely_read() {
+    PossibleGap gap = new PossibleGap(look.now.minusSeconds(600), look.now);
+    look.connector = ours(new Lsn(look.head), gap);
+    assertThat(poll(idle -> {})).containsExactly(FindingKind.POSSIBLE_GAP);
+
+    look.connector = ours(null, null);
+    assertThat(pollHealthy()).containsExactly(FindingKind.POSSIBLE_GAP);
+    look.connector = null;
+    assertThat(pollHealthy()).containsExactly(FindingKind.POSSIBLE_GAP);
+    assertThat(status.findings().get(0).cause()).contains(gap.period());
+
+    notes = new GapNotes(null, look.now);
+    assertThat(pollHealthy()).isEmpty();
+    look.connector = ours(null, gap);
+    assertThat(pollHealthy()).isEmpty();
+  }
+
+  static Stream<Arguments> faultsOfOurClass() {
+    return Stream.of(
+        fault(FindingKind.SLOT_LOST, test -> test.look.lose()),
+        fault(FindingKind.SLOT_MISSING, test -> test.look.present = false),
+        fault(FindingKind.PUBLICATION_WRONG, test -> test.publications = List.of()),
+        fault(FindingKind.GAP, test -> test.look.leave().connector = ours(new Lsn(1), null)),
+        fault(
+            FindingKind.NO_CONSUMER,
+            test -> test.look.leave().connector = ours(new Lsn(Long.MAX_VALUE), null)));
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @MethodSource("faultsOfOurClass")
+  void should_never_advise_to_stop_our_class_or_to_delete_its_offsets(
+      FindingKind kind, Consumer<OneTableTest> fault) {
+    look.connector = ours(null, null);
+    pollHealthy();
+
+    assertThat(run(Duration.ofMinutes(6), each -> fault.accept(this)))
+        .contains(kind)
+        .doesNotContain(FindingKind.OFFSET_BEYOND_WAL);
+
+    for (Finding finding : status.findings()) {
+      assertThat(finding.actions().toString()).doesNotContainPattern("(?i)stop the|offsets");
+    }
+  }
+
+  @Test
+  void should_advise_to_delete_the_offsets_of_debeziums_class_after_the_repair() {
+    look.connector = connector("outbox", HEARTBEAT, null);
+    pollHealthy();
+
+    poll(Look::lose);
+
+    assertThat(status.findings().get(0).actions().toString())
+        .containsSubsequence("schema/one-table/repair.sql", "delete its offsets");
+  }
+
+  private static ConnectSample ours(Lsn offset, PossibleGap gap) {
+    return new ConnectSample(
+        "outbox",
+        ConnectSample.RUNNING,
+        List.of(new ConnectSample.Task(0, ConnectSample.RUNNING, "worker")),
+        offset,
+        Set.of(),
+        new Capture(Map.of(), true),
+        null,
+        null,
+        gap);
+  }
+
   private static ConnectSample connector(String publication, String heartbeat, Lsn offset) {
     return new ConnectSample(
         "outbox",
@@ -226,8 +299,10 @@ class OneTableTest {
         "public",
         "outbox",
         new OutboxStatistics(0, 0, look.inserted, 0),
-        publications.stream().map(name -> new Publication(name, true, true, true)).toList(),
-        Set.copyOf(publications));
+        publications.stream().map(name -> new Publication(name, true, true, true, notes)).toList(),
+        Set.copyOf(publications),
+        !publications.isEmpty(),
+        Reading.known(WaitingRows.NONE));
   }
 
   private List<String> watchedSlots() {
@@ -260,7 +335,7 @@ class OneTableTest {
             seen.around(),
             configured,
             connectors,
-            discovery == null ? Discovery.NONE.with(List.of(table())) : discovery);
+            discovery == null ? Discovery.NONE.with(List.of(table()), Set.of(), false) : discovery);
     ServerStatus server =
         new ServerStatus(
             "shop",

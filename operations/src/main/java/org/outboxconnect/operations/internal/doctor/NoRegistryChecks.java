@@ -33,6 +33,7 @@ record NoRegistryChecks(Context context, PostgresDatabase database, Report repor
     if (!monitor.failure().isEmpty()) {
       report.unchecked("The one-table setup", monitor.failure());
     }
+    monitor.uncountedRows().forEach(context.output()::warning);
     // If a database has both an inbox and a one-table outbox, earlier releases of outboxctl doctor
     // overlook the outbox and exit with 0. To stay compatible, report the findings of such an
     // outbox only as advice, which does not affect the exit code.

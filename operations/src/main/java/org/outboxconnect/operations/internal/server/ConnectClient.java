@@ -10,10 +10,13 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.contract.internal.postgresql.PossibleGap;
 import org.outboxconnect.monitor.internal.connect.RestClient;
 import org.outboxconnect.monitor.internal.connect.TimeLeft;
 import org.outboxconnect.monitor.sample.Reading;
@@ -85,6 +88,23 @@ public final class ConnectClient {
    * connector has no stored offset.
    */
   public long storedLsn(Connector connector) {
+    return storedOffset(connector).map(offset -> offset.path("lsn").asLong()).orElse(0L);
+  }
+
+  /** Returns the possible gap that {@code OneTableOutboxSource} keeps in its stored offset. */
+  Optional<PossibleGap> storedGap(Connector connector) {
+    return storedOffset(connector)
+        .map(
+            offset ->
+                offset
+                    .propertyStream()
+                    .filter(field -> field.getValue().isNumber())
+                    .collect(
+                        Collectors.toMap(Map.Entry::getKey, field -> field.getValue().asLong())))
+        .flatMap(PossibleGap::inOffset);
+  }
+
+  private Optional<JsonNode> storedOffset(Connector connector) {
     JsonNode offsets =
         call("GET", ConnectorModel.path(connector.name()) + "/offsets", null).path("offsets");
     return offsets
@@ -94,9 +114,8 @@ public final class ConnectClient {
                 connector
                     .model()
                     .resumesFrom(each.at("/partition/server").asText(), offsets.size()))
-        .mapToLong(each -> each.at("/offset/lsn").asLong())
-        .findFirst()
-        .orElse(0);
+        .map(each -> each.path("offset"))
+        .findFirst();
   }
 
   /** Returns all connectors of the cluster, sorted by name. */

@@ -1,21 +1,29 @@
 package org.outboxconnect.operations.internal.server;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.contract.internal.postgresql.PossibleGap;
 import org.outboxconnect.monitor.internal.Checkup;
 import org.outboxconnect.monitor.sample.Capture;
+import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.OutboxSample;
 import org.outboxconnect.monitor.sample.Reading;
+import org.outboxconnect.monitor.status.Subject;
 import org.outboxconnect.monitor.verdict.Diagnosis;
 import org.outboxconnect.monitor.verdict.FindingKind;
 import org.outboxconnect.monitor.verdict.Severity;
 import org.outboxconnect.monitor.watch.ServerAccess;
+import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.storeadmin.Finding;
 import org.outboxconnect.storeadmin.StoreUrl;
@@ -55,22 +63,73 @@ public final class MonitorView {
    * slot the outbox's events are read.
    */
   public static MonitorView of(Context context, List<Connector> connectors) {
-    Map<String, Capture> captures = new HashMap<>();
-    for (Connector each : connectors) {
-      ConnectorModel model = each.model();
-      if (model.isDebezium()
-          && !ConnectorModel.isReference(model.slot())
-          && ConnectorModel.mayEqual(model.database(), context.database().url().database())) {
-        captures.put(model.slot(), Capture.of(model));
-      }
-    }
     StoreUrl url = context.storeUrl();
     ServerAccess access =
         new ServerAccess(
             preferringPrimary(ServerAccess.withoutReserved(url.url())),
             Objects.toString(url.user(), ""),
             () -> Objects.toString(url.password(), ""));
-    return new MonitorView(Checkup.of(access, captures, context.terminal().clock()));
+    return new MonitorView(
+        Checkup.of(access, bySlot(context, connectors), context.terminal().clock()));
+  }
+
+  /**
+   * Selects the connector of each slot. Services that share a Connect cluster can use the same
+   * names, so a connector that names this server takes precedence over those that only may use it.
+   */
+  private static Map<String, ConnectSample> bySlot(Context context, List<Connector> connectors) {
+    Map<String, List<Connector>> readers = new TreeMap<>();
+    for (Connector each : connectors) {
+      ConnectorModel model = each.model();
+      if (Capture.of(model) != null
+          && !ConnectorModel.isReference(model.slot())
+          && ConnectorModel.mayEqual(model.database(), context.database().url().database())) {
+        readers.computeIfAbsent(model.slot(), slot -> new ArrayList<>()).add(each);
+      }
+    }
+    Map<String, ConnectSample> samples = new HashMap<>();
+    readers.forEach(
+        (slot, possible) -> {
+          List<Connector> certain =
+              possible.stream().filter(each -> each.names(context.database().url())).toList();
+          List<Connector> best = certain.isEmpty() ? possible : certain;
+          boolean isKnown = best.size() == 1;
+          if (!isKnown && best.stream().anyMatch(each -> each.model().isOneTable())) {
+            context
+                .output()
+                .warning(
+                    "Slot %s was not checked for a possible gap, because each of the connectors %s may read it. [Hint: name its connector with --connector]"
+                        .formatted(slot, best));
+          }
+          samples.put(slot, sample(context, best.get(0), isKnown));
+        });
+    return samples;
+  }
+
+  /** Omits the connector's state, because the commands report that themselves. */
+  private static ConnectSample sample(Context context, Connector connector, boolean readsGap) {
+    PossibleGap gap = null;
+    try {
+      if (readsGap && connector.model().isOneTable()) {
+        gap = context.connect().storedGap(connector).orElse(null);
+      }
+    } catch (CommandException failure) {
+      context
+          .output()
+          .warning(
+              "Connector %s was not checked for a possible gap. %s"
+                  .formatted(connector, failure.toLine()));
+    }
+    return new ConnectSample(
+        connector.name(),
+        ConnectSample.UNKNOWN,
+        List.of(),
+        null,
+        Set.of(),
+        Capture.of(connector.model()),
+        null,
+        null,
+        gap);
   }
 
   /**
@@ -97,10 +156,28 @@ public final class MonitorView {
     return outboxes(OutboxSample::isOneTable);
   }
 
-  /** Describes each table that looks like a one-table outbox, but whose slot is not known. */
+  /** Describes each outbox of the one-table setup whose rows that stayed cannot be counted. */
+  public List<String> uncountedRows() {
+    return oneTableOutboxes().stream()
+        .filter(outbox -> outbox.kept().isEmpty())
+        .map(
+            outbox ->
+                "The rows that stayed in %s were not counted: %s."
+                    .formatted(name(outbox), outbox.waiting().explanation()))
+        .toList();
+  }
+
+  /**
+   * Describes each table that looks like a one-table outbox, but whose slot is not known. A table
+   * that has a finding of its own is omitted.
+   */
   public List<String> tablesWithoutSlot() {
     return checkup.value().stream()
-        .flatMap(found -> found.look().sample().discovery().standaloneTables().stream())
+        .map(found -> found.look().sample())
+        .flatMap(
+            sample ->
+                sample.discovery().standaloneTables().stream()
+                    .filter(table -> !sample.unpublishedTables().contains(table)))
         .filter(table -> outboxes(outbox -> table.isTableOf(outbox.watch())).isEmpty())
         .map(
             table ->
@@ -132,12 +209,21 @@ public final class MonitorView {
         .filter(found -> !found.kind().isUnknown())
         .flatMap(
             found ->
-                shown.stream()
-                    .filter(outbox -> isAbout(found, outbox))
-                    .limit(1)
-                    .filter(outbox -> !isReported(found.kind(), outbox, reported))
-                    .map(outbox -> convert(found, name(outbox))))
+                isAboutEmptyPublication(found)
+                    ? Stream.of(convert(found, "slot " + found.subject().name()))
+                    : shown.stream()
+                        .filter(outbox -> isAbout(found, outbox))
+                        .limit(1)
+                        .filter(outbox -> !isReported(found.kind(), outbox, reported))
+                        .map(outbox -> convert(found, name(outbox))))
         .toList();
+  }
+
+  /** Whether the finding is about a one-table connector that has no outbox table left. */
+  private boolean isAboutEmptyPublication(org.outboxconnect.monitor.status.Finding found) {
+    return found.kind() == FindingKind.PUBLICATION_WRONG
+        && found.subject().type() == Subject.Type.SLOT
+        && outboxes(outbox -> isAbout(found, outbox)).isEmpty();
   }
 
   private List<OutboxSample> outboxes(Predicate<OutboxSample> filter) {

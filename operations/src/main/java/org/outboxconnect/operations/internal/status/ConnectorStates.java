@@ -53,10 +53,16 @@ final class ConnectorStates {
     }
   }
 
+  /** The connectors that {@code --connector} selects; none if Kafka Connect cannot be read. */
+  List<Connector> selected() {
+    readCluster();
+    return cluster == null ? List.of() : cluster;
+  }
+
   /**
    * Returns the connectors that read the slot of a one-table setup, each with its state. In a
-   * one-table setup, Debezium's connector reads a single outbox table, and the other tables and
-   * functions of Outbox Connect are not installed.
+   * one-table setup, a connector reads a plain outbox table, and the other tables and functions of
+   * Outbox Connect are not installed.
    *
    * <p>The result includes connectors that only might read the slot, for example because a config
    * provider supplies their slot name.

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.sample.OutboxSample;
+import org.outboxconnect.monitor.sample.WaitingRows;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
@@ -130,10 +131,18 @@ public final class StatusCommand extends Subcommand {
     List<String> homes = selected.isGiven() ? List.of() : database.schemasWith("outbox_registry");
     boolean mayBeOneTable =
         database.schemasWith("outbox_registry").isEmpty() && !selected.isGiven();
-    MonitorView monitor = mayBeOneTable ? pollForOneTable(context) : poll(context, List.of());
+    MonitorView monitor =
+        mayBeOneTable ? pollForOneTable(context, connectors) : poll(context, List.of());
     List<OutboxSample> oneTable = mayBeOneTable ? monitor.oneTableOutboxes() : List.of();
+    CommandException unreachable = connectors.failure();
+    if (unreachable != null && oneTable.isEmpty()) {
+      context.output().warning(unreachable.toLine());
+    }
     for (OutboxSample outbox : oneTable) {
-      report.addOneTable(MonitorView.name(outbox), connectors.of(outbox));
+      report.addOneTable(
+          MonitorView.name(outbox),
+          connectors.of(outbox),
+          outbox.kept().map(WaitingRows::count).orElse(null));
       isEmbeddedOnly = false;
     }
     if (homes.size() < 2 && oneTable.isEmpty()) {
@@ -173,7 +182,8 @@ public final class StatusCommand extends Subcommand {
     }
     String unchecked =
         context.hasConnect() || isEmbeddedOnly ? "" : " Add --connect to check the connectors too.";
-    CommandException connectFailure = connectors.failure();
+    CommandException connectFailure =
+        mayBeOneTable && oneTable.isEmpty() ? null : connectors.failure();
     ExitCode code = report.print(context.output(), connectFailure == null ? unchecked : null);
     if (connectFailure != null) {
       throw connectFailure;
@@ -183,20 +193,17 @@ public final class StatusCommand extends Subcommand {
 
   /**
    * Runs the monitor's checks on a database that has no table {@code outbox_registry}, and may
-   * therefore use the one-table setup. The checks may find an outbox table but not its slot. In
-   * that case, this method fetches the connectors from Kafka Connect, because their settings may
-   * name the slot, and repeats the checks with those connectors.
+   * therefore use the one-table setup. The checks need the connectors, because their settings name
+   * the slots, and their offsets hold the possible gaps.
    */
-  private MonitorView pollForOneTable(Context context) {
+  private static MonitorView pollForOneTable(Context context, ConnectorStates connectors) {
     MonitorView monitor = poll(context, List.of());
-    if (!monitor.tablesWithoutSlot().isEmpty() && context.hasConnect()) {
-      try {
-        monitor = poll(context, context.selectedConnectors());
-      } catch (CommandException failure) {
-        context.output().warning(failure.toLine());
-      }
+    if (context.hasConnect()
+        && !(monitor.oneTableOutboxes().isEmpty() && monitor.tablesWithoutSlot().isEmpty())) {
+      monitor = poll(context, connectors.selected());
     }
     monitor.tablesWithoutSlot().forEach(context.output()::warning);
+    monitor.uncountedRows().forEach(context.output()::warning);
     return monitor;
   }
 

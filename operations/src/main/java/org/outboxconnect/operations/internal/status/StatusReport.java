@@ -54,7 +54,7 @@ final class StatusReport {
       List<String> connectors,
       List<String> instances,
       @Nullable Duration delay,
-      long fallback,
+      @Nullable Long fallback,
       long parked,
       long quarantined,
       @Nullable String problemCode) {}
@@ -190,11 +190,12 @@ final class StatusReport {
   }
 
   /**
-   * Adds an outbox of the one-table setup, which is a plain table that Debezium's own connector
-   * reads. Only the monitor's rules can diagnose such an outbox.
+   * Adds an outbox of the one-table setup. Only the monitor's rules can diagnose such an outbox.
+   *
+   * @param stayed the number of rows that stayed in its table; null if they cannot be counted
    */
-  void addOneTable(String name, List<String> connectors) {
-    outboxes.add(new OutboxRow(name, "one_table", connectors, List.of(), null, 0, 0, 0, null));
+  void addOneTable(String name, List<String> connectors, @Nullable Long stayed) {
+    outboxes.add(new OutboxRow(name, "one_table", connectors, List.of(), null, stayed, 0, 0, null));
   }
 
   /** Turns the advice into findings, which change the exit code. */

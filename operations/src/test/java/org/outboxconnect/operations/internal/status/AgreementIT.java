@@ -13,10 +13,13 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.monitor.verdict.FindingKind;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
 import org.outboxconnect.stack.postgres.PgBouncer;
+import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.testing.RequiredTool;
 
 /** Checks that status and doctor name the conditions that only the monitor's rules find. */
@@ -96,8 +99,10 @@ class AgreementIT {
     createOneTable();
     assertThat(ctl().run("status").exits(1).out()).contains("the slot does not exist");
     assertThat(ctl().run("doctor").exits(1).out())
-        .contains("the slot does not exist", "one-table.md#after-a-lost-slot")
+        .contains("the slot does not exist", "schema/one-table/repair.sql")
         .doesNotContain("not-installed");
+    assertThat(ctl().run("recover", "--yes").exits(1).err())
+        .contains("schema/one-table/repair.sql");
 
     db.run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
     assertThat(ctl().run("doctor").exits(1).out()).contains("slot-inactive");
@@ -111,6 +116,101 @@ class AgreementIT {
         .containsPattern("public.outbox +one_table +%s .RUNNING.".formatted(db.name()))
         .contains("Nothing needs attention");
     assertThat(db.ctl().run("doctor").exits(0).out()).contains("No findings", "Trends");
+  }
+
+  @Test
+  void should_name_the_gap_of_an_advanced_slot_until_it_is_acknowledged() throws Exception {
+    startOneTable("outbox-one-table.json");
+    Wait.require(
+        "an offset",
+        Installation.DEADLINE,
+        () -> !db.rest().offsets(db.name()).path("offsets").isEmpty());
+    db.rest().stop(db.name());
+    Wait.require(
+        "the task to end",
+        Installation.DEADLINE,
+        () -> db.rest().status(db.name()).tasks().isEmpty());
+    db.await("SELECT NOT active FROM pg_replication_slots WHERE slot_name = 'outbox'");
+    db.run("INSERT INTO outbox VALUES (gen_random_uuid(), 'order', '1', 'Skipped', '{}')");
+    confirmEverything();
+
+    db.rest().resume(db.name());
+
+    Wait.require(
+        "the gap in the offset",
+        Installation.DEADLINE,
+        () -> db.rest().offsets(db.name()).toString().contains("outbox_gap_until"));
+    for (String command : List.of("status", "doctor")) {
+      assertThat(db.ctl().run(command).exits(1).out())
+          .contains("committed between", "acknowledge.sql", FindingKind.POSSIBLE_GAP.runbook());
+    }
+    db.run(Files.readString(Installation.ROOT.resolve("schema/one-table/acknowledge.sql")));
+    db.ctl().run("status").exits(0);
+    db.ctl().run("doctor").exits(0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"outbox-one-table.json", "outbox-one-table-debezium.json"})
+  void should_count_the_rows_that_stayed_or_say_that_it_cannot(String preset) throws Exception {
+    startOneTable(preset);
+    db.run("CREATE ROLE %s_watch LOGIN PASSWORD 'watch' IN ROLE pg_monitor".formatted(db.name()));
+    Ctl watcher = db.ctl().with("OUTBOXCTL_URL", db.url(db.name() + "_watch", "watch"));
+    watcher.run("status").exits(0);
+    db.run(
+        "INSERT INTO outbox VALUES (gen_random_uuid(), '%s', '1', 'Placed', '{}', '{}', now(), '3000-01-02')"
+            .formatted(db.name()));
+
+    for (String command : List.of("status", "doctor")) {
+      assertThat(watcher.run(command).exits(1).out()).contains("1 event stayed", "repair.sql");
+    }
+
+    db.run("REVOKE ALL ON outbox FROM pg_monitor");
+    assertThat(watcher.run("status").exits(0).err()).contains("were not counted", "pg_monitor");
+  }
+
+  @Test
+  void should_report_a_second_connector_whose_table_was_dropped_and_recreated() throws Exception {
+    startOneTable("outbox-one-table.json");
+    String create = "CREATE TABLE invoices (LIKE outbox INCLUDING ALL)";
+    db.run(
+        create,
+        "CREATE PUBLICATION billing FOR TABLE invoices WITH (publish = 'insert')",
+        "SELECT pg_create_logical_replication_slot('second', 'pgoutput')");
+    db.start(
+        db.connector("outbox-one-table.json")
+            .named(db.name() + "_second")
+            .with("database.user", db.name())
+            .with("topic.prefix", "billing")
+            .with("publication.name", "billing")
+            .with("slot.name", "second"));
+    db.await("SELECT active FROM pg_replication_slots WHERE slot_name = 'second'");
+    db.ctl().run("status").exits(0);
+
+    db.run("DROP TABLE invoices");
+    for (String command : List.of("status", "doctor")) {
+      assertThat(db.ctl().run(command).exits(1).out()).contains("[billing] has no table");
+    }
+
+    db.run(create);
+    for (String command : List.of("status", "doctor")) {
+      assertThat(db.ctl().run(command).exits(1).out())
+          .contains(
+              "table_name = 'public.invoices'",
+              "publication_name = 'billing'",
+              "slot_name = 'second'");
+    }
+    assertThat(ctl().run("status").exits(1).out()).contains("no publication lists public.invoices");
+  }
+
+  @Test
+  void should_not_take_a_one_table_connector_for_the_relay_of_a_full_installation()
+      throws Exception {
+    startOneTable("outbox-one-table.json");
+    db.run("DROP TABLE outbox", "DROP PUBLICATION outbox");
+    db.installSchema();
+    db.run("SELECT outbox_set_relay('cdc')");
+
+    assertThat(db.ctl().run("doctor").exits(1).out()).contains("No connector of this cluster");
   }
 
   @Test
@@ -195,6 +295,16 @@ class AgreementIT {
     try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       return socket.getLocalPort();
     }
+  }
+
+  private void startOneTable(String preset) throws Exception {
+    createOneTable();
+    db.run(
+        Files.readString(Installation.ROOT.resolve("schema/one-table/repair.sql")),
+        "CREATE ROLE %s LOGIN REPLICATION PASSWORD '%s'"
+            .formatted(db.name(), Installation.PASSWORD));
+    db.start(db.connector(preset).with("database.user", db.name()));
+    db.await("SELECT active FROM pg_replication_slots WHERE slot_name = 'outbox'");
   }
 
   private void createOneTable() throws Exception {

@@ -58,9 +58,7 @@ class OneTableMonitorIT {
 
   private static final String DATABASE = "shop";
   private static final String TOO_OLD = "oldest_unpublished_too_old";
-  private static final String NEW_SLOT = "docs/guides/one-table.md#after-a-lost-slot";
-  private static final String CREATE_SLOT =
-      "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')";
+  private static final String REPAIR = "schema/one-table/repair.sql";
   private static final String SLOT = " FROM pg_replication_slots WHERE slot_name = 'outbox'";
   private static final String FULL_INSTALLATION =
       "outboxctl|outbox_(status|heartbeat|beat)|safety cop|[Ff]allback row|schema/(admin|recovery)|OutboxCdcSource";
@@ -87,8 +85,8 @@ class OneTableMonitorIT {
         "CREATE ROLE my_service",
         "CREATE ROLE %s LOGIN REPLICATION PASSWORD 'secret'".formatted(RELAY),
         "CREATE ROLE watcher LOGIN PASSWORD 'watcher' IN ROLE pg_monitor",
-        Files.readString(CdcPipeline.root().resolve("schema/one-table/outbox.sql")),
-        CREATE_SLOT);
+        script("outbox.sql"),
+        script("repair.sql"));
     rest().create(preset());
     rest().awaitRunning(CONNECTOR);
     webhook = new Receiver();
@@ -159,7 +157,7 @@ class OneTableMonitorIT {
     for (MonitorProgram each : List.of(monitor, superusersMonitor)) {
       JsonNode status = Receiver.JSON.readTree(each.get("/api/v1/slots"));
       assertThat(status.findValuesAsText("mode")).containsExactly("one_table");
-      assertThat(status.findValue("unpublished_rows").isNull()).isTrue();
+      assertThat(status.findValue("kept_rows").asInt(-1)).isZero();
       assertThat(status.findValue("oldest_unpublished_age_seconds").asDouble(-1)).isZero();
     }
     assertThat(Files.readAllLines(stack().connect().worker(0).logFile()))
@@ -189,6 +187,24 @@ class OneTableMonitorIT {
 
   @Test
   @Order(3)
+  void should_name_the_gap_of_a_slot_that_was_advanced_before_the_monitor_started()
+      throws Exception {
+    stopConnector();
+    writeTransient("skipped");
+    run("SELECT pg_replication_slot_advance('outbox', pg_current_wal_flush_lsn())");
+    rest().resume(CONNECTOR);
+    awaitGapInOffset();
+
+    assertThat(checkWithNewMonitor(2)).contains("possible_gap", "committed between");
+    awaitAlerts(Instant.now(), Map.of("possible_gap", "OutboxPossibleGap"));
+
+    run(script("acknowledge.sql"));
+    await("the findings to end", () -> findings(monitor).isEmpty());
+    checkWithNewMonitor(0);
+  }
+
+  @Test
+  @Order(4)
   void should_alert_on_a_paused_and_on_a_failed_connector() throws Exception {
     PostgresServer server = postgres();
     rest()
@@ -211,7 +227,7 @@ class OneTableMonitorIT {
   }
 
   @Test
-  @Order(4)
+  @Order(5)
   void should_alert_on_a_lost_slot() throws Exception {
     stopConnector();
     postgres().set("max_slot_wal_keep_size", "1MB");
@@ -231,7 +247,7 @@ class OneTableMonitorIT {
   }
 
   @Test
-  @Order(5)
+  @Order(6)
   void should_alert_on_a_missing_slot() throws Exception {
     run("SELECT pg_drop_replication_slot('outbox')");
 
@@ -244,12 +260,12 @@ class OneTableMonitorIT {
   }
 
   @Test
-  @Order(6)
+  @Order(7)
   void should_follow_the_move_to_the_full_installation() throws Exception {
-    rest().deleteOffsets(CONNECTOR);
-    run(CREATE_SLOT);
     rest().resume(CONNECTOR);
-    rest().awaitRunning(CONNECTOR);
+    run(script("repair.sql"));
+    awaitGapInOffset();
+    run(script("acknowledge.sql"));
     await(
         "the findings to end",
         () -> findings(monitor).isEmpty() && findings(superusersMonitor).isEmpty());
@@ -321,6 +337,18 @@ class OneTableMonitorIT {
     return times;
   }
 
+  /** Waits until an offset flush has stored a new possible gap. */
+  private static void awaitGapInOffset() {
+    long before = rest().offsets(CONNECTOR).findPath("outbox_gap_until").asLong();
+    await(
+        "the gap in the offset",
+        () -> rest().offsets(CONNECTOR).findPath("outbox_gap_until").asLong() > before);
+  }
+
+  private static String script(String name) throws IOException {
+    return Files.readString(CdcPipeline.root().resolve("schema/one-table").resolve(name));
+  }
+
   private static Receiver.Alert awaitMessage(Receiver receiver, String finding) {
     return receiver.await(
         finding, GENEROUS, alert -> alert.isFiring() && alert.text("/finding").equals(finding));
@@ -329,7 +357,7 @@ class OneTableMonitorIT {
   private static void assertAdvisesNewSlot(String finding) {
     for (Receiver receiver : List.of(webhook, superusersWebhook)) {
       assertThat(awaitMessage(receiver, finding).body().toString())
-          .contains(NEW_SLOT)
+          .contains(REPAIR)
           .doesNotContainPattern(FULL_INSTALLATION);
     }
   }

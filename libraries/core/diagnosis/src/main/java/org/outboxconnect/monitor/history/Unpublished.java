@@ -38,11 +38,12 @@ public final class Unpublished {
     }
     Optional<Duration> kept = outbox.kept().map(WaitingRows::oldest);
     Optional<Duration> behind = behindSlot(outbox, slot);
+    Optional<Duration> older =
+        behind.map(age -> kept.filter(other -> other.compareTo(age) > 0).orElse(age));
     return switch (outbox.watch().mode()) {
       case POLLING -> behind;
-      case ONE_TABLE -> slot != null && slot.isInactiveForUnknownTime() ? Optional.empty() : behind;
-      case RETAINED ->
-          behind.map(age -> kept.filter(other -> other.compareTo(age) > 0).orElse(age));
+      case ONE_TABLE -> slot != null && slot.isInactiveForUnknownTime() ? Optional.empty() : older;
+      case RETAINED -> older;
       case TRANSIENT -> Stream.concat(kept.stream(), behind.stream()).max(naturalOrder());
       // In the mode WAL_MESSAGE, events are logical decoding messages. The mode CDC stands for any
       // write mode, so its events can be such messages too. The age of a message is unknown, and

@@ -9,7 +9,7 @@ import java.util.Set;
 import org.outboxconnect.monitor.forecast.Limits;
 import org.outboxconnect.monitor.history.ServerHistory;
 import org.outboxconnect.monitor.probe.ServerPoller;
-import org.outboxconnect.monitor.sample.Capture;
+import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
@@ -42,11 +42,11 @@ public record Checkup(Look look, List<Finding> findings) {
   /**
    * Polls a database once, on a connection of its own.
    *
-   * @param captures the settings that decide what each Debezium connector captures, as far as the
-   *     caller knows them. The key is the name of the connector's slot
+   * @param connectors the connectors of a one-table setup, as far as the caller knows them. The key
+   *     is the name of the connector's slot
    */
   public static Reading<Checkup> of(
-      ServerAccess access, Map<String, Capture> captures, InstantSource clock) {
+      ServerAccess access, Map<String, ConnectSample> connectors, InstantSource clock) {
     ServerHistory history = new ServerHistory();
     Reading<ServerSample> reading;
     try (ServerPoller poller = new ServerPoller(access, List.of(), clock)) {
@@ -58,9 +58,7 @@ public record Checkup(Look look, List<Finding> findings) {
     Assessor assessor =
         new Assessor(
             new Expectations(Set.of()), Limits.UNKNOWN, Thresholds.DEFAULTS, Commands.UNKNOWN);
-    ServerSample polled = reading.value().orElseThrow();
-    ServerSample sample =
-        polled.isPostgres() ? new OneTableOutboxes().addTo(polled, captures) : polled;
+    ServerSample sample = reading.value().orElseThrow().withConnectors(connectors);
     Look look =
         new SampleProcessor(slot -> true, assessor, history).process(sample, Duration.ZERO).look();
     return Reading.known(new Checkup(look, findings(look)));

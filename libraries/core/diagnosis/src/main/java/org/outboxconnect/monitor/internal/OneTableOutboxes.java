@@ -6,10 +6,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.contract.internal.postgresql.PossibleGap;
 import org.outboxconnect.monitor.sample.Capture;
+import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.OutboxSample;
+import org.outboxconnect.monitor.sample.Publication;
 import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.StandaloneTable;
@@ -17,11 +22,11 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
  * Finds the slot that relays each outbox table of a one-table setup. A <i>one-table setup</i> has
- * only a plain outbox table, which Debezium's own connector reads. Unlike a <i>full
- * installation</i>, it has no table {@code outbox_registry} in which the slot could be looked up.
+ * only a plain outbox table, a publication and a slot. Unlike a <i>full installation</i>, it has no
+ * table {@code outbox_registry} in which the slot could be looked up.
  *
  * <p>This class infers the slot from the table's own publication instead. A table's <i>own
- * publication</i> is a publication that lists that table and no other.
+ * publication</i> is a publication that lists that table, and only outbox tables.
  *
  * <p>If the slot or the publication is dropped, that inference can fail. This class then uses the
  * slot and the publication that it found in the previous poll, so that the monitor still expects
@@ -29,46 +34,138 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
  */
 final class OneTableOutboxes {
   private List<OutboxWatch> previous = List.of();
+  private Map<String, PossibleGap> gaps = Map.of();
+
+  /** A slot, and the publication with which it is read. */
+  private record Relay(String slot, String publication) {
+    static Relay of(OutboxSample outbox) {
+      return new Relay(slotOf(outbox.watch()), Objects.toString(outbox.watch().publication(), ""));
+    }
+  }
 
   /**
    * Adds the one-table outboxes to a sample, which is the result of one poll. The sample must
    * already contain the connectors that Kafka Connect reports.
    */
   ServerSample addTo(ServerSample sample) {
-    Map<String, Capture> captures = new HashMap<>();
-    sample
-        .connectors()
-        .forEach(
-            (slot, connector) ->
-                Optional.ofNullable(connector.capture())
-                    .ifPresent(capture -> captures.put(slot, capture)));
-    return addTo(sample, captures);
-  }
-
-  /**
-   * Adds the one-table outboxes to a sample. {@code captures} maps the name of each slot to the
-   * settings that decide what its Debezium connector reads, such as the publication.
-   */
-  ServerSample addTo(ServerSample sample, Map<String, Capture> captures) {
     List<OutboxSample> all = new ArrayList<>(sample.outboxes());
     all.removeIf(outbox -> outbox.isOneTable() && mayBeAdopted(outbox, sample));
     List<OutboxWatch> found = new ArrayList<>();
+    List<StandaloneTable> unread = new ArrayList<>();
     for (StandaloneTable table : sample.discovery().standaloneTables()) {
       if (all.stream().anyMatch(configured -> table.isTableOf(configured.watch()))) {
         continue;
       }
       Optional<OutboxSample> known =
-          fromConnector(table, sample, captures)
+          fromConnector(table, sample)
               .or(() -> fromSlotName(table, sample))
               .or(() -> remembered(table));
       known.ifPresent(outbox -> found.add(outbox.watch()));
       known
           .or(() -> withoutAnySlot(table, sample))
           .filter(outbox -> !isSlotOfOtherDatabase(outbox, table, sample))
-          .ifPresent(all::add);
+          .ifPresentOrElse(all::add, () -> unread.add(table));
     }
     previous = found;
-    return sample.withOutboxes(all);
+    unread.removeIf(StandaloneTable::isListed);
+    all.addAll(unlisted(unread, all, sample));
+    return sample.withOutboxes(withGaps(all, sample));
+  }
+
+  /**
+   * Finds the slot of the tables that no publication lists, as after a migration has recreated
+   * them. They belong to the relay that has no table left, or else to the database's only relay. If
+   * that leaves a choice, the result is empty, and {@link ServerSample#unpublishedTables} has the
+   * tables.
+   */
+  private static List<OutboxSample> unlisted(
+      List<StandaloneTable> tables, List<OutboxSample> outboxes, ServerSample sample) {
+    if (tables.isEmpty()) {
+      return List.of();
+    }
+    List<Relay> used =
+        outboxes.stream().filter(OutboxSample::isOneTable).map(Relay::of).distinct().toList();
+    List<String> otherSlots =
+        sample.slots().stream()
+            .filter(slot -> isIn(slot, tables.get(0)))
+            .map(SlotSample::name)
+            .filter(name -> used.stream().noneMatch(relay -> relay.slot().equals(name)))
+            .toList();
+    List<Relay> vacant =
+        otherSlots.stream().flatMap(slot -> vacant(slot, sample).stream()).toList();
+    List<Relay> candidates;
+    if (!otherSlots.isEmpty()) {
+      candidates = used.isEmpty() || tables.size() == 1 ? vacant : List.of();
+    } else if (used.isEmpty()) {
+      candidates =
+          sample.connectors().keySet().stream()
+              .filter(slot -> sample.slot(slot).isEmpty())
+              .flatMap(slot -> vacant(slot, sample).stream())
+              .toList();
+    } else {
+      candidates = used;
+    }
+    if (candidates.size() != 1 || candidates.get(0).publication().isEmpty()) {
+      return List.of();
+    }
+    Relay relay = candidates.get(0);
+    Capture capture = captureOf(relay.slot(), sample);
+    return tables.stream()
+        .map(table -> table.relayedBy(relay.slot(), relay.publication()))
+        .filter(
+            outbox ->
+                capture == null
+                    || (used.isEmpty() && tables.size() == 1)
+                    || capture.excluding(outbox).isEmpty())
+        .toList();
+  }
+
+  /** Returns the relay of a slot without a known table, if it is one of the one-table setup. */
+  private static Optional<Relay> vacant(String slot, ServerSample sample) {
+    Capture capture = captureOf(slot, sample);
+    if (capture != null && !ConnectorModel.isReference(capture.publication())) {
+      return Optional.of(new Relay(slot, capture.publication()))
+          .filter(relay -> capture.hasOneTableHeartbeat());
+    }
+    return Optional.of(new Relay(slot, slot))
+        .filter(relay -> sample.discovery().emptyPublications().contains(slot));
+  }
+
+  private static @Nullable Capture captureOf(String slot, ServerSample sample) {
+    ConnectSample connector = sample.connectors().get(slot);
+    return connector == null ? null : connector.capture();
+  }
+
+  /**
+   * Adds the possible gaps that nobody has acknowledged. A connector's offset is not read at every
+   * poll, so the gap of the previous poll stands in for it meanwhile.
+   */
+  private List<OutboxSample> withGaps(List<OutboxSample> outboxes, ServerSample sample) {
+    Map<String, PossibleGap> open = new HashMap<>();
+    List<OutboxSample> all = new ArrayList<>();
+    for (OutboxSample outbox : outboxes) {
+      PossibleGap gap = outbox.isOneTable() ? gapOf(outbox, sample) : null;
+      if (gap != null) {
+        open.put(slotOf(outbox.watch()), gap);
+      }
+      all.add(outbox.withGap(gap));
+    }
+    gaps = open;
+    return all;
+  }
+
+  private @Nullable PossibleGap gapOf(OutboxSample outbox, ServerSample sample) {
+    String slot = slotOf(outbox.watch());
+    ConnectSample connector = sample.connectors().get(slot);
+    boolean isCurrent =
+        connector != null && connector.committed() != null && !outbox.publication().hasFailed();
+    Optional<PossibleGap> known =
+        Stream.concat(
+                Stream.ofNullable(connector == null ? null : connector.gap()),
+                Stream.ofNullable(isCurrent ? null : gaps.get(slot)))
+            .filter(gap -> !outbox.notes().acknowledges(gap))
+            .reduce(PossibleGap::and);
+    return outbox.notes().unacknowledged(known).orElse(null);
   }
 
   /**
@@ -83,26 +180,32 @@ final class OneTableOutboxes {
   }
 
   /**
-   * Finds the slot of a Debezium connector that reads the table's own publication.
+   * Finds the slot of a connector that reads the table's own publication.
    *
-   * <p>If the database has only one outbox table, a connector also matches if it has the heartbeat
-   * query of the one-table preset. This second rule finds the connector even if the publication is
-   * missing, so that the monitor notices the missing publication.
+   * <p>A connector that writes the heartbeat of the one-table setup also matches if its publication
+   * includes the table in any other way, or if the database has only this outbox table and only
+   * this connector. The monitor then finds the connector even if the publication is missing.
    *
    * <p>Several connectors may match, because publications of other databases can have the same
    * name. This method ignores a connector whose slot is in another database. Among the remaining
    * connectors, it prefers one whose slot exists.
    */
-  private static Optional<OutboxSample> fromConnector(
-      StandaloneTable table, ServerSample sample, Map<String, Capture> captures) {
-    boolean isOnlyTable = sample.discovery().standaloneTables().size() == 1;
+  private static Optional<OutboxSample> fromConnector(StandaloneTable table, ServerSample sample) {
+    boolean isOnlyPair =
+        sample.discovery().standaloneTables().size() == 1 && sample.connectors().size() == 1;
     List<OutboxSample> candidates = new ArrayList<>();
-    for (Map.Entry<String, Capture> entry : new TreeMap<>(captures).entrySet()) {
-      Capture capture = entry.getValue();
-      if (!ConnectorModel.isReference(capture.publication())
-          && (table.ownPublications().contains(capture.publication())
-              || (isOnlyTable && capture.hasOneTableHeartbeat()))) {
-        candidates.add(table.relayedBy(entry.getKey(), capture.publication()));
+    for (String slot : new TreeSet<>(sample.connectors().keySet())) {
+      Capture capture = captureOf(slot, sample);
+      if (capture == null || ConnectorModel.isReference(capture.publication())) {
+        continue;
+      }
+      OutboxSample outbox = table.relayedBy(slot, capture.publication());
+      boolean isCaptured =
+          outbox.publication().value().filter(Publication::hasTable).isPresent()
+              && capture.excluding(outbox).isEmpty();
+      if (table.ownPublications().contains(capture.publication())
+          || (capture.hasOneTableHeartbeat() && (isOnlyPair || isCaptured))) {
+        candidates.add(outbox);
       }
     }
     candidates.removeIf(outbox -> isSlotOfOtherDatabase(outbox, table, sample));

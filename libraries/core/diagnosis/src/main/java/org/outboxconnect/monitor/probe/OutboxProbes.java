@@ -24,8 +24,10 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
  *
  * @param session the database connection that runs the queries
  * @param lag returns, for a slot's name, the age of the WAL that the slot has not confirmed
+ * @param stayed counts the rows that stayed in the table of a one-table setup
  */
-record OutboxProbes(Session session, Function<String, Optional<Duration>> lag) {
+record OutboxProbes(
+    Session session, Function<String, Optional<Duration>> lag, StayedRowsProbe stayed) {
 
   List<OutboxSample> sample(List<OutboxWatch> configured, List<Registered> registered) {
     Map<List<String>, Registered> discovered = new LinkedHashMap<>();
@@ -88,7 +90,7 @@ record OutboxProbes(Session session, Function<String, Optional<Duration>> lag) {
           case POLLING, TRANSIENT, WAL_MESSAGE -> table.unmarked(session, status);
           case RETAINED, CDC ->
               behindSlot(outbox, Optional.ofNullable(status).map(RelayStatus::relayDelay));
-          case ONE_TABLE -> OutboxSample.ROWS_NOT_READ;
+          case ONE_TABLE -> stayed.read(session, table);
         },
         status);
   }

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.postgresql.GapNotes;
 import org.outboxconnect.monitor.sample.OutboxStatistics;
 import org.outboxconnect.monitor.sample.Publication;
 import org.outboxconnect.monitor.sample.Reading;
@@ -62,7 +63,7 @@ record OutboxTable(String schema, String table) {
       new GatedColumn("has_table", "bool", Map.of(0, BY_NAME, 150000, BY_NAME + BY_SCHEMA));
 
   private static final String PUBLICATIONS =
-      "SELECT p.pubname, p.pubinsert, %s FROM pg_catalog.pg_publication AS p";
+      "SELECT p.pubname, p.pubinsert, pg_catalog.obj_description(p.oid, 'pg_publication') AS comment, %s FROM pg_catalog.pg_publication AS p";
 
   /**
    * Counts the unpublished rows and finds the age of the oldest. The LIMIT is a subquery so that
@@ -120,7 +121,11 @@ record OutboxTable(String schema, String table) {
         WITH + PUBLICATIONS.formatted(HAS_TABLE.on(session.version())) + condition,
         row ->
             new Publication(
-                row.text("pubname"), true, row.flag("pubinsert"), row.flag("has_table")),
+                row.text("pubname"),
+                true,
+                row.flag("pubinsert"),
+                row.flag("has_table"),
+                GapNotes.of(row.textOrNull("comment"))),
         parameters);
   }
 
@@ -176,7 +181,7 @@ record OutboxTable(String schema, String table) {
     return WAITING.formatted(quotedName(), order, WaitingRows.LIMIT);
   }
 
-  private String quotedName() {
+  String quotedName() {
     return quoted(schema) + "." + quoted(table);
   }
 

@@ -53,7 +53,8 @@ public final class ServerPoller implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(new SmallThreads("outbox-monitor-deadline"));
   private final WalDirectoryCache walDirectory;
   private final RegistryProbe registry = new RegistryProbe();
-  private final StandaloneTableProbe standalone = new StandaloneTableProbe();
+  private final StayedRowsProbe stayed = new StayedRowsProbe();
+  private final StandaloneTableProbe standalone = new StandaloneTableProbe(stayed);
   private final LostBackends lost = new LostBackends();
   private final StoreProbe store;
   private @Nullable Session session;
@@ -210,9 +211,10 @@ public final class ServerPoller implements AutoCloseable {
             current.ask(ServerProbes::copiesBytes));
     boolean standby = found.position().standby();
     Discovery registered = registry.read(current, standby);
-    Discovery discovery = registered.with(standalone.read(current, registered, standby));
+    stayed.reset();
+    Discovery discovery = standalone.addTo(registered, current, standby);
     List<OutboxSample> samples =
-        new OutboxProbes(current, slot -> lag(slot, found, lags))
+        new OutboxProbes(current, slot -> lag(slot, found, lags), stayed)
             .sample(outboxes, registry.outboxes());
     return Reading.known(
         new ServerSample(

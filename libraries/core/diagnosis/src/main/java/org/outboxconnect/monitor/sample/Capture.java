@@ -8,16 +8,20 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.monitor.watch.OutboxMode;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
- * The settings that decide whether Debezium's {@code PostgresConnector} captures an outbox.
+ * The settings that decide whether Debezium's {@code PostgresConnector} or {@code
+ * OneTableOutboxSource} captures an outbox.
  *
  * @param settings the values of those {@link #KEYS} that the connector sets
+ * @param startsAtSlot whether the connector is {@code OneTableOutboxSource}, which starts at the
+ *     slot whatever offset is stored
  */
-public record Capture(Map<String, String> settings) {
+public record Capture(Map<String, String> settings, boolean startsAtSlot) {
 
   /**
    * The keys of the connector settings that decide what is captured. None of these settings holds a
@@ -40,24 +44,32 @@ public record Capture(Map<String, String> settings) {
     settings = Map.copyOf(settings);
   }
 
-  /**
-   * Selects the settings in {@link #KEYS} from the configuration of a {@code PostgresConnector}.
-   */
-  public static Capture of(ConnectorModel model) {
-    return new Capture(
-        model.settings().entrySet().stream()
-            .filter(setting -> KEYS.contains(setting.getKey()))
-            .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)));
+  /** Creates the settings of a {@code PostgresConnector}. */
+  public Capture(Map<String, String> settings) {
+    this(settings, false);
+  }
+
+  /** Selects the settings in {@link #KEYS}. Returns null for a connector of any other class. */
+  public static @Nullable Capture of(ConnectorModel model) {
+    return model.isDebezium() || model.isOneTable()
+        ? new Capture(
+            model.settings().entrySet().stream()
+                .filter(setting -> KEYS.contains(setting.getKey()))
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)),
+            model.isOneTable())
+        : null;
   }
 
   /** The publication that the connector reads. */
   public String publication() {
-    return new ConnectorModel(settings).setting("publication.name", "dbz_publication");
+    return new ConnectorModel(settings)
+        .setting("publication.name", startsAtSlot ? "outbox" : "dbz_publication");
   }
 
-  /** Whether the connector writes the heartbeat of {@code outbox-one-table.json}. */
+  /** Whether the connector writes the heartbeat of the one-table setup. */
   public boolean hasOneTableHeartbeat() {
-    return settings.getOrDefault("heartbeat.action.query", "").contains("'outbox-heartbeat'");
+    return startsAtSlot
+        || settings.getOrDefault("heartbeat.action.query", "").contains("'outbox-heartbeat'");
   }
 
   /**

@@ -3,6 +3,7 @@ package org.outboxconnect.monitor.sample;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.postgresql.PossibleGap;
 
 /**
  * A slot's connector as Kafka Connect's REST interface shows it. {@code RUNNING} does not prove
@@ -17,11 +18,13 @@ import org.jspecify.annotations.Nullable;
  *     the JDBC driver confirm positions by itself, because the slot can then be ahead without
  *     having skipped anything
  * @param rivals other connectors that name the same slot
- * @param capture the settings that decide what Debezium's {@code PostgresConnector} captures; null
- *     if they are unknown, or if the connector belongs to Outbox Connect
+ * @param capture the settings that decide what the connector captures; null if they are unknown, or
+ *     if the connector's class is neither {@code PostgresConnector} nor {@code
+ *     OneTableOutboxSource}
  * @param url the URL of the worker that answered, without a user name or password; null if unknown
  * @param failure why the connector or a task has failed, in a text that contains no event payload;
  *     null if unknown
+ * @param gap the possible gap in the stored offset; null if there is none, or the offset is unknown
  */
 public record ConnectSample(
     String connector,
@@ -31,7 +34,8 @@ public record ConnectSample(
     Set<String> rivals,
     @Nullable Capture capture,
     @Nullable String url,
-    @Nullable String failure) {
+    @Nullable String failure,
+    @Nullable PossibleGap gap) {
 
   /** The state of a connector or task that has failed. */
   public static final String FAILED = "FAILED";
@@ -50,6 +54,19 @@ public record ConnectSample(
   public ConnectSample {
     tasks = List.copyOf(tasks);
     rivals = Set.copyOf(rivals);
+  }
+
+  /** Creates a sample without a possible gap. */
+  public ConnectSample(
+      String connector,
+      String state,
+      List<Task> tasks,
+      @Nullable Lsn committed,
+      Set<String> rivals,
+      @Nullable Capture capture,
+      @Nullable String url,
+      @Nullable String failure) {
+    this(connector, state, tasks, committed, rivals, capture, url, failure, null);
   }
 
   /** Creates a sample whose worker and failure are unknown. */
@@ -107,6 +124,11 @@ public record ConnectSample(
     return state.equals(FAILED) || tasks.stream().anyMatch(Task::isFailed);
   }
 
+  /** Whether the connector is known to be {@code OneTableOutboxSource}. */
+  public boolean startsAtSlot() {
+    return capture != null && capture.startsAtSlot();
+  }
+
   /** Whether Connect reports the connector and all its tasks as running, correctly or not. */
   public boolean isSaidToRun() {
     return state.equals(RUNNING) && !tasks.isEmpty() && tasks.stream().allMatch(Task::isSaidToRun);
@@ -117,16 +139,16 @@ public record ConnectSample(
    * because the offset then cannot be compared with the slot's position.
    */
   public ConnectSample withoutCommitted() {
-    return new ConnectSample(connector, state, tasks, null, rivals, capture, url, failure);
+    return new ConnectSample(connector, state, tasks, null, rivals, capture, url, failure, gap);
   }
 
   /** Returns a copy with the given offset. */
   public ConnectSample withCommitted(Lsn offset) {
-    return new ConnectSample(connector, state, tasks, offset, rivals, capture, url, failure);
+    return new ConnectSample(connector, state, tasks, offset, rivals, capture, url, failure, gap);
   }
 
   /** Returns a copy with the given rivals: other connectors that name the same slot. */
   public ConnectSample withRivals(Set<String> found) {
-    return new ConnectSample(connector, state, tasks, committed, found, capture, url, failure);
+    return new ConnectSample(connector, state, tasks, committed, found, capture, url, failure, gap);
   }
 }

@@ -1,6 +1,7 @@
 package org.outboxconnect.monitor.sample;
 
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.sample.Reading.Reason;
 
@@ -18,13 +19,19 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
  *     name of one of its slots contains "outbox". The value is null if there is no such database,
  *     or if this database has an outbox or an inbox
  * @param standaloneTables the tables that have the columns of the one-table setup
+ * @param emptyPublications the publications without any table. Only a database without the full
+ *     installation is asked for them
+ * @param hasStandby whether a physical standby streams from the server. Only a database with {@code
+ *     standaloneTables} is asked for that
  */
 public record Discovery(
     boolean installed,
     Reading<Integer> outboxes,
     Reading<List<DeadLetters>> deadLetters,
     @Nullable String elsewhere,
-    List<StandaloneTable> standaloneTables) {
+    List<StandaloneTable> standaloneTables,
+    Set<String> emptyPublications,
+    boolean hasStandby) {
 
   /** A database without an outbox or an inbox. */
   public static final Discovery NONE =
@@ -34,9 +41,10 @@ public record Discovery(
           Reading.unknown(Reason.NOT_APPLICABLE, "the database has no inbox"),
           null);
 
-  /** Copies the list of tables. */
+  /** Copies the collections. */
   public Discovery {
     standaloneTables = List.copyOf(standaloneTables);
+    emptyPublications = Set.copyOf(emptyPublications);
   }
 
   /** Creates a discovery that has no tables of a one-table setup. */
@@ -45,11 +53,11 @@ public record Discovery(
       Reading<Integer> outboxes,
       Reading<List<DeadLetters>> deadLetters,
       @Nullable String elsewhere) {
-    this(installed, outboxes, deadLetters, elsewhere, List.of());
+    this(installed, outboxes, deadLetters, elsewhere, List.of(), Set.of(), false);
   }
 
-  /** A copy with these tables of a one-table setup. */
-  public Discovery with(List<StandaloneTable> tables) {
-    return new Discovery(installed, outboxes, deadLetters, elsewhere, tables);
+  /** A copy with these facts about a one-table setup. */
+  public Discovery with(List<StandaloneTable> tables, Set<String> empty, boolean standby) {
+    return new Discovery(installed, outboxes, deadLetters, elsewhere, tables, empty, standby);
   }
 }

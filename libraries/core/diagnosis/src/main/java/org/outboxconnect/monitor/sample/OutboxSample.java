@@ -3,6 +3,8 @@ package org.outboxconnect.monitor.sample;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.postgresql.GapNotes;
+import org.outboxconnect.contract.internal.postgresql.PossibleGap;
 import org.outboxconnect.monitor.watch.OutboxMode;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
@@ -16,23 +18,29 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
  * @param waiting the rows of the outbox table that wait for the relay. The write modes {@code
  *     TRANSIENT} and {@code WAL_MESSAGE} normally leave no rows in the table, so in those modes the
  *     waiting rows are the fallback rows: events that stayed in the table because no slot was
- *     usable
+ *     usable. In the one-table setup, too, only those rows are counted
  * @param status the outbox's last known row in the view {@code outbox_status}; null if the outbox
  *     has no row in that view
+ * @param gap the possible gap of a one-table setup that nobody has acknowledged; null if there is
+ *     none
  */
 public record OutboxSample(
     OutboxWatch watch,
     Reading<Publication> publication,
     Reading<OutboxStatistics> statistics,
     Reading<WaitingRows> waiting,
-    @Nullable RelayStatus status) {
+    @Nullable RelayStatus status,
+    @Nullable PossibleGap gap) {
 
-  /**
-   * The value of {@code waiting} for a <i>one-table setup</i>, in which the outbox is a plain table
-   * that Debezium's own connector reads. The monitor never reads the rows of that table.
-   */
-  public static final Reading<WaitingRows> ROWS_NOT_READ =
-      Reading.unknown(Reading.Reason.NOT_APPLICABLE, "the one-table setup marks no rows");
+  /** An outbox without a possible gap of the one-table setup. */
+  public OutboxSample(
+      OutboxWatch watch,
+      Reading<Publication> publication,
+      Reading<OutboxStatistics> statistics,
+      Reading<WaitingRows> waiting,
+      @Nullable RelayStatus status) {
+    this(watch, publication, statistics, waiting, status, null);
+  }
 
   /** An outbox that is not in {@code outbox_status}. */
   public OutboxSample(
@@ -41,6 +49,16 @@ public record OutboxSample(
       Reading<OutboxStatistics> statistics,
       Reading<WaitingRows> waiting) {
     this(watch, publication, statistics, waiting, null);
+  }
+
+  /** Returns a copy with the given possible gap. */
+  public OutboxSample withGap(@Nullable PossibleGap found) {
+    return new OutboxSample(watch, publication, statistics, waiting, status, found);
+  }
+
+  /** The notes in the comment of the outbox's publication, as far as it could be read. */
+  public GapNotes notes() {
+    return publication.value().map(Publication::notes).orElse(GapNotes.NONE);
   }
 
   /** Whether this outbox is the table of a one-table setup. */
@@ -82,10 +100,11 @@ public record OutboxSample(
   /**
    * The fallback rows, which stayed in the table because no slot was usable when they were written.
    * The connector {@code OutboxCdcSource} publishes them by itself once a slot works again. With
-   * another CDC relay, an operator has to run {@code outboxctl recover}.
+   * another CDC relay, an operator has to run {@code outboxctl recover}, or in the one-table setup
+   * its repair.
    *
-   * <p>The result is empty if the fallback rows are unknown. It is also empty with polling and in a
-   * one-table setup, which have no fallback rows.
+   * <p>The result is empty if the fallback rows are unknown. It is also empty with polling, which
+   * has no fallback rows.
    */
   public Optional<WaitingRows> kept() {
     return switch (watch.mode()) {
@@ -96,7 +115,8 @@ public record OutboxSample(
       case TRANSIENT, WAL_MESSAGE ->
           status != null && status.holdsEvents() ? Optional.of(status.fallback()) : waiting.value();
       case RETAINED, CDC -> Optional.ofNullable(status).map(RelayStatus::fallback);
-      case POLLING, ONE_TABLE -> Optional.empty();
+      case ONE_TABLE -> waiting.value();
+      case POLLING -> Optional.empty();
     };
   }
 }

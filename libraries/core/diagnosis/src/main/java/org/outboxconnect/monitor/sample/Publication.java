@@ -1,5 +1,7 @@
 package org.outboxconnect.monitor.sample;
 
+import org.outboxconnect.contract.internal.postgresql.GapNotes;
+
 /**
  * The publication of an outbox.
  *
@@ -7,5 +9,13 @@ package org.outboxconnect.monitor.sample;
  * @param exists whether a publication with that name exists
  * @param inserts whether it publishes inserts
  * @param hasTable whether it holds the outbox's table or its partitions
+ * @param notes what the scripts of the one-table setup have noted in its comment
  */
-public record Publication(String name, boolean exists, boolean inserts, boolean hasTable) {}
+public record Publication(
+    String name, boolean exists, boolean inserts, boolean hasTable, GapNotes notes) {
+
+  /** Creates a publication without a comment. */
+  public Publication(String name, boolean exists, boolean inserts, boolean hasTable) {
+    this(name, exists, inserts, hasTable, GapNotes.NONE);
+  }
+}

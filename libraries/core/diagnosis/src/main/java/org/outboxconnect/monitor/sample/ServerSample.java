@@ -126,6 +126,20 @@ public record ServerSample(
     return outboxesOf(slot).stream().anyMatch(OutboxSample::isOneTable);
   }
 
+  /**
+   * The tables with the columns of a one-table outbox that no publication lists, and whose slot is
+   * therefore unknown. The result is empty unless another table shows that the database uses the
+   * one-table setup.
+   */
+  public List<StandaloneTable> unpublishedTables() {
+    return outboxes.stream().noneMatch(OutboxSample::isOneTable)
+        ? List.of()
+        : discovery.standaloneTables().stream()
+            .filter(table -> !table.isListed())
+            .filter(table -> outboxes.stream().noneMatch(each -> table.isTableOf(each.watch())))
+            .toList();
+  }
+
   /** Decoding statistics of a slot. */
   public Optional<SlotStatistics> statisticsOf(String slot) {
     return around.statistics().value().map(all -> all.get(slot));

@@ -6,8 +6,8 @@ import org.outboxconnect.monitor.watch.OutboxMode;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
- * A table that has the columns of the outbox in a <i>one-table setup</i>. In that setup, Debezium's
- * connector reads a single outbox table, and the other tables and functions of Outbox Connect are
+ * A table that has the columns of the outbox in a <i>one-table setup</i>. In that setup, a
+ * connector reads a plain outbox table, and the other tables and functions of Outbox Connect are
  * not installed. The database therefore lacks the table {@code outbox_registry}, which would record
  * through which slot the events are read.
  *
@@ -17,7 +17,10 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
  * @param statistics PostgreSQL's statistics of the table
  * @param publications all publications of the database. Each entry says whether the publication
  *     includes this table, and whether it publishes inserts
- * @param ownPublications the names of the publications that list this table and no other
+ * @param ownPublications the names of the publications that list this table, and only tables with
+ *     the columns of an outbox
+ * @param isListed whether any publication lists this table by name
+ * @param stayed the rows that stayed in the table, because no slot would have carried them
  */
 public record StandaloneTable(
     String database,
@@ -25,7 +28,9 @@ public record StandaloneTable(
     String table,
     OutboxStatistics statistics,
     List<Publication> publications,
-    Set<String> ownPublications) {
+    Set<String> ownPublications,
+    boolean isListed,
+    Reading<WaitingRows> stayed) {
   /** Copies the collections. */
   public StandaloneTable {
     publications = List.copyOf(publications);
@@ -50,6 +55,6 @@ public record StandaloneTable(
                 .findFirst()
                 .orElse(new Publication(publication, false, false, false))),
         Reading.known(statistics),
-        OutboxSample.ROWS_NOT_READ);
+        stayed);
   }
 }

@@ -105,6 +105,7 @@ final class Findings {
     boolean isCovered = !look.outboxes().isEmpty() || (standby && watchesPrimary());
     ServerRules.unknown(discovery, standby, isCovered, !status.outboxes().isEmpty())
         .ifPresent(diagnosis -> add(subject, diagnosis));
+    ServerRules.unpublishedTables(look.sample()).ifPresent(diagnosis -> add(subject, diagnosis));
     ServerRules.synchronousStandby(look.sample()).ifPresent(diagnosis -> add(subject, diagnosis));
     ServerRules.blockedCommits(look.sample()).ifPresent(diagnosis -> add(subject, diagnosis));
     for (DeadLetters rows : discovery.deadLetters().value().orElse(List.of())) {

@@ -132,7 +132,9 @@ public record Assessor(
                   "The slot does not exist yet",
                   "the server's role changed %d s ago".formatted(roleChanged.get().toSeconds()))
               .doing(
-                  "Keep the connector stopped, and check whether the slot was synced (docs/operations/failover.md)");
+                  sample.isOneTableSlot(name)
+                      ? "Check whether the slot was synced. If not, repair the setup (docs/guides/one-table.md#repair-the-setup)"
+                      : "Keep the connector stopped, and check whether the slot was synced (docs/operations/failover.md)");
     } else {
       judgement =
           Judgement.of(FindingKind.SLOT_MISSING, Severity.CRITICAL)
@@ -153,7 +155,10 @@ public record Assessor(
     }
     if (sample.isOneTableSlot(name)) {
       judgement =
-          judgement.map(new OneTableAdvice(commands.of(sample.connectors().get(name)))::applyTo);
+          judgement.map(
+              new OneTableAdvice(
+                      commands.of(sample.connectors().get(name)), sample.outboxesOf(name))
+                  ::applyTo);
     }
     return new SlotAssessment(
         name, true, null, Absence.UNKNOWN, null, null, null, judgement.stream().toList());

@@ -60,6 +60,23 @@ public record Commands(String database, @Nullable ConnectSample connector) {
                     .formatted(shellWord(connector.url()), shellWord(connector.connector())));
   }
 
+  /** Formats a psql command in backticks that runs a file after the given statements. */
+  String psql(String statements, String file) {
+    boolean isPlain = statements.matches("[\\w .;=']*");
+    return "`psql%s -v ON_ERROR_STOP=1 -c %s -f %s`"
+        .formatted(
+            database.isEmpty() ? "" : " " + shellWord(database),
+            isPlain ? '"' + statements + '"' : shellWord(statements),
+            file);
+  }
+
+  /** Formats a psql command in backticks that sets the failover flag of a logical slot. */
+  String enableFailover(SlotSample slot) {
+    String url = (database.isEmpty() ? new Commands("postgres:///", null).in(slot) : this).database;
+    return "`psql %s -c 'ALTER_REPLICATION_SLOT \"%s\" (FAILOVER true)'`"
+        .formatted(shellWord(url + "?replication=database"), slot.name());
+  }
+
   /** Formats an outboxctl command for one outbox. */
   String outboxctl(String command, RelayStatus outbox) {
     return outboxctl(command + " --outbox " + shellWord(outbox.table()) + schema(outbox));

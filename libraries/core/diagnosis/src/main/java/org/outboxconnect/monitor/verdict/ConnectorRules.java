@@ -3,6 +3,7 @@ package org.outboxconnect.monitor.verdict;
 import static org.outboxconnect.monitor.verdict.Situation.reached;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -152,7 +153,9 @@ public final class ConnectorRules {
     Duration ahead = now.history().aheadOfConnect();
     Judgement.Draft draft = now.draft(FindingKind.GAP, Severity.CRITICAL);
     Optional<Duration> recreated =
-        now.history().sinceMadeAnew().filter(age -> !reached(age, REMEMBERED));
+        now.history()
+            .sinceMadeAnew()
+            .filter(age -> !reached(age, REMEMBERED) && !isNamedAsGap(now, age));
     if (now.history().looks() >= 2
         && !ahead.isZero()
         && reached(ahead, now.limits().gapFor())
@@ -169,7 +172,8 @@ public final class ConnectorRules {
           .seconds("made_anew", recreated.get())
           .because(
               "Events may have been skipped",
-              "the slot was dropped and recreated. This alert clears after one hour or a monitor restart");
+              "the slot was dropped and recreated. This alert clears after one hour or a monitor restart"
+                  + (now.isOneTable() ? ", or when you acknowledge the gap" : ""));
     } else {
       return Optional.empty();
     }
@@ -180,6 +184,18 @@ public final class ConnectorRules {
   }
 
   /**
+   * Whether a one-table setup already reports a possible gap, or has had its gaps acknowledged
+   * since the slot was recreated.
+   */
+  private static boolean isNamedAsGap(Situation now, Duration sinceRecreation) {
+    Instant recreated = now.server().takenAt().minus(sinceRecreation);
+    return now.outboxes().stream()
+        .anyMatch(
+            outbox ->
+                outbox.gap() != null || outbox.notes().acknowledgedUntil().isAfter(recreated));
+  }
+
+  /**
    * Detects a connector whose offset is beyond the end of WAL. That can happen after a restore or a
    * failover that has lost WAL.
    *
@@ -187,10 +203,12 @@ public final class ConnectorRules {
    * new events. For that connector, the finding stays for {@link #REMEMBERED} after the offset was
    * last seen beyond the end of WAL. OutboxCdcSource resumes from the slot's position instead, so
    * it is reported only while the offset is beyond the end of WAL and nothing reads the slot.
+   * OneTableOutboxSource is never reported, because it continues and records a possible gap.
    */
   static Optional<Judgement> offsetBeyondWal(Situation now) {
     Optional<Duration> since = now.history().sinceOffsetBeyondWal();
     return now.connector()
+        .filter(connector -> !connector.startsAtSlot())
         .filter(
             connector ->
                 since

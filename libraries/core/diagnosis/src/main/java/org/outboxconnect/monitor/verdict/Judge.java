@@ -39,12 +39,14 @@ final class Judge {
           ConnectorRules::offsetBeyondWal,
           ConnectorRules::gap,
           SlotRules::publication,
+          SlotRules::emptyPublication,
           ConnectorRules::skipsOutbox,
           ConnectorRules::failed,
           SlotRules::horizon,
           ConnectorRules::shared,
           SlotRules::orphaned,
           SlotRules::unsynced,
+          SlotRules::withoutFailover,
           SlotRules::unexpected);
 
   /**
@@ -75,7 +77,7 @@ final class Judge {
         .map(
             judgement ->
                 now.isOneTable()
-                    ? new OneTableAdvice(now.commands()).applyTo(judgement)
+                    ? new OneTableAdvice(now.commands(), now.outboxes()).applyTo(judgement)
                     : judgement)
         .sorted(Comparator.comparing(Judgement::severity).reversed())
         .toList();

@@ -76,6 +76,7 @@ public record OutboxRules(
     Optional<Diagnosis> late = delay().flatMap(this::late);
     late.or(this::unknown).ifPresent(all::add);
     outbox.kept().flatMap(this::fallback).ifPresent(all::add);
+    Optional.ofNullable(outbox.gap()).map(oneTable()::possibleGap).ifPresent(all::add);
     RelayStatus status = outbox.status();
     if (status != null) {
       problem(status, late.isPresent()).ifPresent(all::add);
@@ -118,10 +119,18 @@ public record OutboxRules(
         oldest.isZero()
             ? "No event is waiting"
             : "No undelivered event is older than " + text(oldest);
+    if (outbox.isOneTable() && outbox.kept().isEmpty()) {
+      healthy +=
+          " in the slot. Rows that stayed are not counted: " + outbox.waiting().explanation();
+    }
     return diagnoses.stream()
         .findFirst()
         .map(worst -> new Lateness(worst.severity(), worst.cause(), worst.actions()))
         .orElse(new Lateness(Severity.OK, healthy, List.of()));
+  }
+
+  private OneTableAdvice oneTable() {
+    return new OneTableAdvice(commands, List.of(outbox));
   }
 
   private Optional<Delay> delay() {
@@ -151,8 +160,8 @@ public record OutboxRules(
    *
    * <p>A slot is normally ignored if its lag is zero. However, a very small amount of unconfirmed
    * WAL also counts as zero lag, so a single waiting event can go unnoticed. In the one-table setup
-   * (a plain outbox table that Debezium's own connector reads), a slot without a connector
-   * therefore counts even if its lag is zero.
+   * (a plain outbox table without the full installation), a slot without a connector therefore
+   * counts even if its lag is zero.
    */
   private Optional<Duration> disconnected() {
     return outbox.progress().isPresent()
@@ -171,7 +180,12 @@ public record OutboxRules(
     DelayRules rules = new DelayRules(delay.time(), severity, commands);
     String slotName = outbox.watch().slot();
     for (SlotAssessment each : slots) {
-      Judgement slot = each.judgement();
+      // A slot that no standby synchronizes still delivers.
+      Judgement slot =
+          each.judgements().stream()
+              .filter(found -> found.kind() != FindingKind.SLOT_ORPHANED)
+              .findFirst()
+              .orElse(each.judgement());
       if (slotName != null && slot.severity() != Severity.OK && slot.verdict() != Verdict.LAGGING) {
         return Optional.of(rules.behindSlot(slot));
       }
@@ -198,13 +212,23 @@ public record OutboxRules(
               Severity.INFO,
               cannotTell + "no connector is connected to the slot",
               "Unless the connector is restarting, start or resume it"));
+    } else if (outbox.isOneTable() && estimate == null) {
+      return Optional.of(
+          Diagnosis.of(
+              STATUS_UNKNOWN,
+              Severity.INFO,
+              cannotTell + "the slot or the table is missing",
+              "Check that the table exists",
+              oneTable().repair()));
     } else if (outbox.isOneTable()) {
       return when(
-          estimate == null,
+          outbox.waiting().hasFailed(),
           STATUS_UNKNOWN,
           Severity.INFO,
-          cannotTell + "the slot or the table is missing",
-          "Check that both exist. To replace the slot, follow " + OneTableAdvice.NEW_SLOT);
+          "Cannot tell whether rows have stayed: the table is unreadable (%s)"
+              .formatted(outbox.waiting().explanation()),
+          "Check the table's locks",
+          oneTable().index());
     }
     if (estimate == null && outbox.waiting().hasFailed()) {
       return Optional.of(
@@ -229,20 +253,25 @@ public record OutboxRules(
   }
 
   private Optional<Diagnosis> fallback(WaitingRows rows) {
-    RelayStatus status = outbox.status();
-    String remedy =
-        status == null
-            ? OutboxProblem.remedyForFallbackRows("unknown", null, commands.forRemedy(null))
-            : OutboxProblem.remedyForFallbackRows(
-                status.relay(), problemOf(status), commands.forRemedy(status));
-    Severity severity = new Delay(rows.oldest(), false).severity(limits);
+    Severity byAge = new Delay(rows.oldest(), false).severity(limits);
+    // In the one-table setup, no relay sends these rows, so waiting cannot help.
+    Severity severity =
+        outbox.isOneTable() && rows.count() > 0 ? byAge.atLeast(Severity.WARNING) : byAge;
     return when(
         severity != Severity.OK,
         FALLBACK_ROWS,
         severity,
         "Not published for up to %s: %s stayed in the table because no working slot existed"
             .formatted(text(rows.oldest()), events(rows.count(), rows.estimated())),
-        "To deliver them, " + remedy);
+        outbox.isOneTable() ? oneTable().sendRows() : "To deliver them, " + remedyForRows());
+  }
+
+  private String remedyForRows() {
+    RelayStatus status = outbox.status();
+    return status == null
+        ? OutboxProblem.remedyForFallbackRows("unknown", null, commands.forRemedy(null))
+        : OutboxProblem.remedyForFallbackRows(
+            status.relay(), problemOf(status), commands.forRemedy(status));
   }
 
   private static @Nullable OutboxProblem problemOf(RelayStatus status) {

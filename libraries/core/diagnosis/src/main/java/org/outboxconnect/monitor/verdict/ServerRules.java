@@ -72,6 +72,13 @@ public final class ServerRules {
             : "Until then, check its outboxes with `outboxctl status`, giving the primary as --url");
   }
 
+  /** Reports the outbox tables of a one-table setup that no slot is known to relay. */
+  public static Optional<Diagnosis> unpublishedTables(ServerSample sample) {
+    return Optional.of(sample.unpublishedTables())
+        .filter(tables -> !tables.isEmpty())
+        .map(OneTableAdvice::unpublished);
+  }
+
   /**
    * Reports that the monitor cannot see a database's outboxes or dead letters, and why.
    *

@@ -79,8 +79,8 @@ record Situation(
   /**
    * Whether the slot is supposed to exist. That is the case if the monitor's configuration names
    * the slot. It is also the case if the slot is used by an outbox that is listed in {@code
-   * outbox_registry}, or by a <i>one-table setup</i>. Such a setup has only a plain outbox table,
-   * which Debezium's own connector reads.
+   * outbox_registry}, or by a <i>one-table setup</i>. Such a setup has only a plain outbox table, a
+   * publication and a slot.
    */
   boolean isExpected() {
     return expectations.slots().contains(slot.name())

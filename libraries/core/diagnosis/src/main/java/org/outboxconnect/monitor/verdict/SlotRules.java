@@ -6,6 +6,8 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import org.outboxconnect.internal.standby.StandbyCopy;
+import org.outboxconnect.monitor.sample.Capture;
+import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.OutboxSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.watch.OutboxMode;
@@ -80,7 +82,28 @@ final class SlotRules {
                         "Find out when the publication changed, and resubmit the transient events that were written within a second of that change"));
   }
 
-  private static Optional<String> publicationFault(OutboxSample outbox) {
+  /**
+   * Detects a connector of the one-table setup whose publication has no table, if no table is known
+   * to belong there. Such a connector keeps running, and its heartbeats keep the slot healthy.
+   */
+  static Optional<Judgement> emptyPublication(Situation now) {
+    return now.connector()
+        .map(ConnectSample::capture)
+        .filter(capture -> capture.hasOneTableHeartbeat() && now.outboxes().isEmpty())
+        .map(Capture::publication)
+        .filter(now.server().discovery().emptyPublications()::contains)
+        .flatMap(
+            name ->
+                now.draft(FindingKind.PUBLICATION_WRONG, Severity.CRITICAL)
+                    .because(
+                        "Events are not being published",
+                        "publication [%s] has no table".formatted(name))
+                    .doing(
+                        OneTableAdvice.forEmptyPublication(
+                            now.slot().name(), name, now.commands())));
+  }
+
+  static Optional<String> publicationFault(OutboxSample outbox) {
     OutboxWatch watch = outbox.watch();
     boolean rows =
         watch.mode()
@@ -170,6 +193,29 @@ final class SlotRules {
             "Before you promote it, " + StandbyCopy.FIX,
             "If the primary's slot was recreated, the standby's own slot holds the only copy of its undelivered transient events: write them again before you drop it",
             "Check on the standby that the slot is then synced and not temporary: `SELECT slot_name, synced, temporary FROM pg_replication_slots`");
+  }
+
+  /**
+   * Detects a slot of the one-table setup that no standby can synchronize, although the server has
+   * a standby. The flag is unknown before PostgreSQL 17.
+   */
+  static Optional<Judgement> withoutFailover(Situation now) {
+    if (!now.isOneTable()
+        || now.slot().isLost()
+        || !now.server().discovery().hasStandby()
+        || !Boolean.FALSE.equals(now.slot().flags().failover())) {
+      return Optional.empty();
+    }
+    return now.draft(FindingKind.SLOT_ORPHANED, Severity.WARNING)
+        .because(
+            "A failover can lose events",
+            "the slot lacks the failover flag, so the standby cannot synchronize it")
+        .doing(
+            now.commands().request("Keep the slot, and stop the connector", "PUT", "/stop"),
+            "Set the flag, as a role with REPLICATION: "
+                + now.commands().enableFailover(now.slot()),
+            now.commands().request("Resume the connector", "PUT", "/resume"),
+            "Check the standby's settings (docs/operations/failover.md#prepare)");
   }
 
   static Optional<Judgement> unexpected(Situation now) {

@@ -16,9 +16,9 @@ public enum OutboxMode {
    */
   CDC,
   /**
-   * The one-table setup: Debezium's connector reads a single outbox table, and the other tables and
-   * functions of the full installation do not exist. No row is ever marked as published, so rows do
-   * not show whether events are waiting.
+   * The one-table setup: a connector reads a plain outbox table, and the other tables and functions
+   * of the full installation do not exist. No row is ever marked as published, so only the rows
+   * that the writer has marked as having stayed are known to be waiting.
    */
   ONE_TABLE
 }
