@@ -253,9 +253,7 @@ class OneTableFaultsIT {
   @Tag("extended")
   void should_reconnect_beside_a_table_whose_definition_debezium_cannot_read() throws Exception {
     start(18);
-    setup.run(
-        "CREATE TABLE visits (customer int NOT NULL, at timestamp NOT NULL)",
-        "CREATE UNIQUE INDEX ON visits (customer, (at::date))");
+    createUnreadableTable();
 
     assertThat(
             setup.query("SELECT pg_terminate_backend(active_pid, 10000) FROM pg_replication_slots"))
@@ -264,6 +262,31 @@ class OneTableFaultsIT {
 
     setup.assertDeliveredUpTo(10);
     setup.awaitConfirmation();
+    assertThat(setup.gap()).isEmpty();
+  }
+
+  private void createUnreadableTable() throws Exception {
+    setup.run(
+        "CREATE TABLE visits (customer int NOT NULL, at timestamp NOT NULL)",
+        "CREATE UNIQUE INDEX ON visits (customer, (at::date))");
+  }
+
+  @Test
+  @Tag("extended")
+  void should_run_with_debeziums_class_and_take_over_from_it_without_a_gap() throws Exception {
+    setup = new OneTableSetup(PIPELINE, 18);
+    setup.install();
+    createUnreadableTable();
+    PIPELINE.create(setup.connector("outbox-one-table-debezium.json"));
+    setup.write(0, 10);
+    setup.awaitConfirmation();
+    setup.write(11, 20);
+
+    PIPELINE.rest().put(setup.connector());
+    setup.write(21, 30);
+
+    setup.assertDeliveredUpTo(30);
+    Wait.require("an offset of ours", GENEROUS, () -> setup.offset().containsKey("outbox_session"));
     assertThat(setup.gap()).isEmpty();
   }
 
