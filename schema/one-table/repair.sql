@@ -134,10 +134,14 @@ BEGIN
       AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = prrelid AND attname IN ('aggregate_type', 'aggregate_id'));
     outboxes := listed || ARRAY(SELECT to_regclass(name) FROM jsonb_object_keys(taken_out) AS name);
 
-    -- For a second publication, the default name does not stand for the first service's table.
+    -- The default name does not stand for the table of another service.
     named := to_regclass(coalesce(given_table, 'outbox'));
-    IF given_table IS NULL AND publication <> 'outbox' AND named <> ALL (outboxes)
-      AND (outboxes <> '{}' OR EXISTS (SELECT FROM pg_publication WHERE pubname <> publication))
+    IF given_table IS NULL AND named <> ALL (outboxes) AND EXISTS (
+      SELECT FROM pg_publication AS other
+      WHERE pubname <> publication AND (
+        pubname = 'outbox' AND (pg_identify_object('pg_class'::regclass, named, 0)).schema = 'public'
+        OR pubname IN (SELECT slot_name FROM pg_get_replication_slots())
+          AND EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = other.oid AND prrelid = named)))
     THEN
       named := NULL;
     END IF;
