@@ -164,6 +164,22 @@ class OneTableWriterIT {
   }
 
   @Test
+  void should_lose_and_reorder_nothing_beside_the_repair() throws Exception {
+    database.execute(DROP_SLOT);
+    try (BusyWriters writers = new BusyWriters(writer, database::begin)) {
+      writers.awaitProgress();
+      assertThat(database.query(STAYED)).isNotEmpty();
+
+      database.execute(OneTableDatabase.file("repair.sql"));
+      writers.awaitProgress();
+      writers.stop();
+
+      writers.assertCommitted(database.relayed());
+    }
+    assertThat(database.query("SELECT id FROM outbox")).isEmpty();
+  }
+
+  @Test
   void should_delete_rows_after_a_change_of_the_publication_was_rolled_back() throws SQLException {
     OutboxWriter retaining = OutboxWriter.builder().oneTable().mode(OutboxMode.RETAINED).build();
     try (Connection owner = database.beginAsOwner();
@@ -257,15 +273,16 @@ class OneTableWriterIT {
   @ParameterizedTest
   @EnumSource(names = {"PGJDBC", "COMMANDS"})
   void should_stop_scanning_the_table_in_a_long_transaction(Route route) throws SQLException {
+    String payload = '"' + "x".repeat(700) + '"';
     database.execute("VACUUM ANALYZE outbox");
     try (Connection connection = database.begin()) {
-      for (int call = 0; call < 2000; call++) {
-        route.write(writer, connection, numbered(0, 1));
+      for (int call = 0; call < 1200; call++) {
+        route.write(writer, connection, List.of(anEvent().payloadJson(payload).build()));
       }
 
-      String scans = "SELECT seq_scan FROM pg_stat_xact_user_tables WHERE relname = 'outbox'";
+      String scans = "SELECT pg_stat_get_xact_numscans('outbox'::regclass)";
       assertThat(Integer.parseInt(TestDatabase.query(connection, scans).get(0)))
-          .isBetween(100, 1300);
+          .isBetween(100, 600);
     }
   }
 

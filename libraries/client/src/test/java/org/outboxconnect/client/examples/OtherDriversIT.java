@@ -22,6 +22,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.client.OutboxDatabase;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxMode;
@@ -33,7 +35,7 @@ class OtherDriversIT {
 
   @RegisterExtension static final OutboxDatabase database = OutboxDatabase.named("other_drivers");
 
-  private final OutboxWriter outbox =
+  private OutboxWriter outbox =
       OutboxWriter.builder().mode(OutboxMode.RETAINED).lockAggregates(true).build();
 
   @BeforeEach
@@ -60,8 +62,15 @@ class OtherDriversIT {
     assertThat(database.query("SELECT aggregate_id FROM outbox")).containsExactly("forced false");
   }
 
-  @Test
-  void should_append_with_the_commands_through_vertx() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void should_append_with_the_commands_through_vertx(boolean isOneTable) throws Exception {
+    if (isOneTable) { // no slot carries this table, so its row stays
+      database.execute(
+          "CREATE TABLE plain (LIKE outbox INCLUDING DEFAULTS); ALTER TABLE plain DROP position");
+      outbox = OutboxWriter.builder().oneTable().table("plain").build();
+    }
+    database.execute("DROP USER IF EXISTS vertx");
     // Its SCRAM library refuses the server's cheap password hashes.
     database.execute("SET scram_iterations = 4096; CREATE USER vertx SUPERUSER PASSWORD 'vertx'");
     OutboxEvent event = OutboxEvent.of("order", "o-42", "Placed", "{}");
@@ -89,7 +98,8 @@ class OtherDriversIT {
       vertx.close().toCompletionStage().toCompletableFuture().get();
     }
 
-    assertThat(database.query("SELECT id FROM outbox")).containsExactly(event.id().toString());
+    assertThat(database.query("SELECT id FROM " + (isOneTable ? "plain" : "outbox")))
+        .containsExactly(event.id().toString());
   }
 
   // sample: vertx
