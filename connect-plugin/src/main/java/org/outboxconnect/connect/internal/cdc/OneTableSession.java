@@ -85,9 +85,10 @@ final class OneTableSession implements SlotSession {
   @Override
   public void start() throws SQLException {
     check();
+    // Read the slot first. Until it is idle, an earlier task can still store and confirm an offset.
+    startLsn = database.idlePosition();
     Position sent = services.progress().sent;
     delivered = sent.isEmpty() ? services.storedOffset().get() : sent;
-    startLsn = database.idlePosition();
     continuity = new Continuity(delivered, startLsn);
     stream = database.stream(origin(startLsn));
     isStreamOpen = true;
