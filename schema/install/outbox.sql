@@ -3630,6 +3630,7 @@ BEGIN
 
   CASE step
     WHEN 'start' THEN
+      PERFORM outbox_home.outbox_check_one_table(adoption);
       -- The slot shows only flushed commits, so this commit has to flush the earlier ones.
       PERFORM set_config('synchronous_commit', 'local', true);
       adoption.state := 'queueing';
@@ -4151,6 +4152,60 @@ COMMENT ON FUNCTION outbox_check_adoptions() IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Refuses to adopt the table of a one-table setup (docs/guides/one-table.md) while the adoption would hide a loss:
+--
+-- - A row has "stayed" if no slot would have carried it. The writer marks such a row with a published_at in the far future,
+--   so the adoption would take it for a published row.
+-- - The setup's repair notes a possible gap in the publication's comment, which the full installation does not read.
+--
+-- outbox_plan_adoption calls this function. The step "start" of outbox_adoption_step calls it again while the table is
+-- locked, because rows can stay until the trigger exists.
+CREATE FUNCTION outbox_check_one_table(adoption outbox_adoptions) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  source CONSTANT regclass := adoption.source_table;
+  is_new CONSTANT boolean := (outbox_home.outbox_adoption_of(source)).id IS NULL;
+  stayed bigint;
+  noted record;
+BEGIN
+  IF outbox_home.outbox_is_forwarded(source) OR (
+    SELECT count(*) < 6 FROM pg_attribute
+    WHERE attrelid = source AND (attname IN ('aggregate_type', 'aggregate_id', 'event_type', 'headers')
+      OR attname = 'id' AND atttypid = 'uuid'::regtype OR attname = 'published_at' AND atttypid = 'timestamptz'::regtype))
+  THEN
+    RETURN;
+  END IF;
+  EXECUTE format('SELECT count(*) FROM %s WHERE published_at >= ''3000-01-01 00:00:00+00''', source) INTO stayed;
+  IF stayed > 0 THEN
+    PERFORM outbox_home.outbox_refuse_adoption(
+      source, format('%s of its rows have stayed because no slot would have carried them, and the adoption would skip them', stayed),
+      CASE WHEN is_new THEN 'Send them with schema/one-table/repair.sql, and try again (docs/guides/one-table.md#rows-that-stay).'
+           ELSE 'Their published_at is in the year 3000 or later. Set it to NULL, and give send_unpublished => true.' END);
+  END IF;
+
+  -- The times have one format, so they can be compared as text.
+  SELECT pubname, max(note[2] COLLATE "C") FILTER (WHERE note[1] = 'possible gap') AS gap_until INTO noted
+  FROM pg_publication AS publication JOIN pg_publication_rel ON prpubid = publication.oid,
+    regexp_matches(obj_description(publication.oid, 'pg_publication'), '^Outbox Connect: (possible gap|gaps acknowledged) until (\S+)', 'gn') AS note
+  WHERE prrelid = source AND is_new
+  GROUP BY pubname
+  HAVING max(note[2] COLLATE "C") FILTER (WHERE note[1] = 'possible gap')
+       > coalesce(max(note[2] COLLATE "C") FILTER (WHERE note[1] = 'gaps acknowledged'), '');
+  IF FOUND THEN
+    PERFORM outbox_home.outbox_refuse_adoption(
+      source, format('publication "%s" notes a possible gap until %s, which the full installation would not report', noted.pubname, noted.gap_until),
+      'Deal with that gap, acknowledge it with schema/one-table/acknowledge.sql, and try again (docs/guides/one-table.md#a-possible-gap).');
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_check_one_table(outbox_adoptions) IS
+  'Private: refuses to adopt a table of the one-table setup that has rows that stayed, or a possible gap.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- Deletes old rows from an adopted table, and returns their number. An adopted table is an application's own table whose
 -- inserts a trigger forwards to an outbox (see outbox_adopt). outbox_cleanup calls this function for such a table. The
 -- function deletes up to "batch" rows that have been forwarded and are older than "cutoff". It raises an error if a fault
@@ -4424,7 +4479,8 @@ COMMENT ON FUNCTION outbox_end_adoption(regclass, text) IS
 -- The work depends on adoption.backlog, which says where the previous relay finds its unsent events:
 --
 -- - In a replication slot. If the adoption has not yet read that slot (state "queueing"), the slot still has all the queued
---   events. The function then only deletes them from the queue.
+--   events. The function then only deletes them from the queue, unless the slot is lost or the table has left the
+--   publication.
 -- - In the application's table. The previous relay can send an event only if the event's row still exists in that table,
 --   and is not marked as published. The adoption's trigger may have marked a row without forwarding it: it marks the rows
 --   of held events, and a trigger from before schema version V13 also marks the rows of queued events. The function first
@@ -4445,7 +4501,8 @@ DECLARE
      UNION SELECT source_row ->> %L FROM %s WHERE adoption_id = $1 AND NOT is_update',
     $name$outbox_home.outbox_adoption_queue$name$, id, $name$outbox_home.outbox_adoption_held$name$);
 BEGIN
-  IF adoption.backlog = 'slot' AND adoption.state = 'queueing' AND EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = adoption.slot_name) THEN
+  IF adoption.backlog = 'slot' AND adoption.state = 'queueing' AND outbox_home.outbox_is_published(source, adoption.publication_name)
+     AND EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = adoption.slot_name AND wal_status <> 'lost') THEN
     DELETE FROM outbox_home.outbox_adoption_queue WHERE adoption_id = adoption.id; -- the slot has them all
   END IF;
   IF adoption.backlog <> 'table' OR NOT EXISTS (SELECT FROM outbox_home.outbox_adoption_queue WHERE adoption_id = adoption.id)
@@ -4961,6 +5018,7 @@ DECLARE
   rows record;
   questions record;
 BEGIN
+  PERFORM outbox_home.outbox_check_one_table(adoption);
   adoption.has_gap := has_gap OR stored.has_gap;
   -- From here on, a state of NULL means that existing rows are examined.
   IF stored.state = 'draining' AND adoption.waiting IS DISTINCT FROM stored.waiting AND NOT has_gap THEN
@@ -10300,6 +10358,7 @@ AS $function$
     ('function', 'outbox_check_event', 'oid, text, text, text, jsonb, jsonb, timestamp with time zone'),
     ('function', 'outbox_check_missed', 'regclass, boolean'),
     ('function', 'outbox_check_names', 'text, text, text, integer'),
+    ('function', 'outbox_check_one_table', 'outbox_adoptions'),
     ('function', 'outbox_cleanup', 'interval, integer, regclass'),
     ('function', 'outbox_cleanup_adopted', 'regclass, timestamp with time zone, integer'),
     ('function', 'outbox_clear_gap', 'regclass'),
@@ -10574,7 +10633,7 @@ CREATE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 32 -- of Outbox Connect
+  SELECT 33 -- of Outbox Connect
 $function$;
 
 COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the last outbox migration that this schema has.';

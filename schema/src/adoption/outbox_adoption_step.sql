@@ -42,6 +42,7 @@ BEGIN
 
   CASE step
     WHEN 'start' THEN
+      PERFORM outbox_home.outbox_check_one_table(adoption);
       -- The slot shows only flushed commits, so this commit has to flush the earlier ones.
       PERFORM set_config('synchronous_commit', 'local', true);
       adoption.state := 'queueing';

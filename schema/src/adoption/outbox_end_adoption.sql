@@ -93,7 +93,8 @@ COMMENT ON FUNCTION outbox_end_adoption(regclass, text) IS
 -- The work depends on adoption.backlog, which says where the previous relay finds its unsent events:
 --
 -- - In a replication slot. If the adoption has not yet read that slot (state "queueing"), the slot still has all the queued
---   events. The function then only deletes them from the queue.
+--   events. The function then only deletes them from the queue, unless the slot is lost or the table has left the
+--   publication.
 -- - In the application's table. The previous relay can send an event only if the event's row still exists in that table,
 --   and is not marked as published. The adoption's trigger may have marked a row without forwarding it: it marks the rows
 --   of held events, and a trigger from before schema version V13 also marks the rows of queued events. The function first
@@ -114,7 +115,8 @@ DECLARE
      UNION SELECT source_row ->> %L FROM %s WHERE adoption_id = $1 AND NOT is_update',
     $name$outbox_home.outbox_adoption_queue$name$, id, $name$outbox_home.outbox_adoption_held$name$);
 BEGIN
-  IF adoption.backlog = 'slot' AND adoption.state = 'queueing' AND EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = adoption.slot_name) THEN
+  IF adoption.backlog = 'slot' AND adoption.state = 'queueing' AND outbox_home.outbox_is_published(source, adoption.publication_name)
+     AND EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = adoption.slot_name AND wal_status <> 'lost') THEN
     DELETE FROM outbox_home.outbox_adoption_queue WHERE adoption_id = adoption.id; -- the slot has them all
   END IF;
   IF adoption.backlog <> 'table' OR NOT EXISTS (SELECT FROM outbox_home.outbox_adoption_queue WHERE adoption_id = adoption.id)

@@ -52,6 +52,7 @@ DECLARE
   rows record;
   questions record;
 BEGIN
+  PERFORM outbox_home.outbox_check_one_table(adoption);
   adoption.has_gap := has_gap OR stored.has_gap;
   -- From here on, a state of NULL means that existing rows are examined.
   IF stored.state = 'draining' AND adoption.waiting IS DISTINCT FROM stored.waiting AND NOT has_gap THEN

@@ -114,6 +114,7 @@ AS $function$
     ('function', 'outbox_check_event', 'oid, text, text, text, jsonb, jsonb, timestamp with time zone'),
     ('function', 'outbox_check_missed', 'regclass, boolean'),
     ('function', 'outbox_check_names', 'text, text, text, integer'),
+    ('function', 'outbox_check_one_table', 'outbox_adoptions'),
     ('function', 'outbox_cleanup', 'interval, integer, regclass'),
     ('function', 'outbox_cleanup_adopted', 'regclass, timestamp with time zone, integer'),
     ('function', 'outbox_clear_gap', 'regclass'),
