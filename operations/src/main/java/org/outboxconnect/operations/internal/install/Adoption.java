@@ -1,16 +1,22 @@
 package org.outboxconnect.operations.internal.install;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
 
 import java.sql.SQLException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Plan;
+import org.outboxconnect.operations.internal.render.ConnectorOptions;
+import org.outboxconnect.operations.internal.render.Relay;
+import org.outboxconnect.operations.internal.server.Control;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
+import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.Sql;
 import picocli.CommandLine.Option;
 
@@ -50,7 +56,7 @@ final class Adoption {
       paramLabel = "TABLE",
       order = 30,
       description =
-          "Forward the inserts of an outbox table of your own. Stop its relay first. The plan includes a rehearsal, which pauses the table's writers briefly and is rolled back.")
+          "Forward the inserts of an outbox table of your own. Stop its relay first, unless that is a one-table connector, which --connect finds and moves. The plan includes a rehearsal, which pauses the table's writers briefly and is rolled back.")
   private @Nullable String table;
 
   @Option(
@@ -60,6 +66,8 @@ final class Adoption {
       description =
           "An argument of outbox_adopt, such as aggregate_type=order, \"waiting=state = 'pending'\" or slot_name=debezium.")
   private Map<String, String> arguments = new LinkedHashMap<>();
+
+  private @Nullable OneTableMove move;
 
   /**
    * Checks the options, and adds the schema to the table's name. Call this method before the
@@ -73,6 +81,81 @@ final class Adoption {
           "give --adopt, and choose from " + ARGUMENTS);
     } else if (table != null) {
       table = qualify(database, table);
+    }
+  }
+
+  /**
+   * Looks for a one-table connector that relays the table. If there is one, the adoption takes over
+   * its slot and its publication.
+   */
+  void findMove(Control control, ConnectorOptions options) throws SQLException {
+    if (table == null
+        || options.relay == Relay.POLLING
+        || arguments.containsKey("send_unpublished")
+        || arguments.containsKey("waiting")) {
+      return;
+    }
+    move = OneTableMove.find(control, options, table, arguments.get("slot_name")).orElse(null);
+    if (move != null) {
+      move.check(options);
+      arguments.put("slot_name", move.slot());
+      arguments.put("publication_name", move.publication());
+    }
+  }
+
+  Optional<OneTableMove> move() {
+    return Optional.ofNullable(move);
+  }
+
+  /**
+   * Chooses the outbox for the table, if the user has not named one. An adopted table keeps its
+   * outbox. A table that brings a connector or a name of its own does not join an outbox with
+   * another relay, because its events would then go to that relay's topics.
+   *
+   * @param usual the outbox that the command would choose without an adoption
+   * @param home the default outbox
+   */
+  String chooseOutbox(
+      PostgresDatabase database,
+      ConnectorOptions options,
+      List<Outbox> outboxes,
+      Outbox usual,
+      String home)
+      throws SQLException {
+    if (table == null || outboxes.isEmpty()) {
+      return usual.table();
+    }
+    String adoptedBy = AdoptionEnd.outboxOf(database, table);
+    if (adoptedBy != null || !hasSlot()) {
+      return requireNonNullElse(adoptedBy, usual.table());
+    }
+    for (Outbox outbox : outboxes) {
+      if (outbox.usesSlot() && outbox.slot().equals(arguments.get("slot_name"))) {
+        return outbox.table();
+      }
+    }
+    boolean hasOwnName =
+        options.givenName().isPresent()
+            && !usual.isPolled()
+            && !options.identifier(Relay.CDC).equals(usual.slot());
+    if (move == null && !hasOwnName) {
+      return usual.table();
+    } else if (outboxes.stream().noneMatch(each -> each.table().equals(home) && each.isInUse())) {
+      return home;
+    }
+    return requireNonNull(
+        database.text(
+            "SELECT format('%I.%I', (parse_ident(?))[1], ?::text)", home, Roles.word(table)));
+  }
+
+  /** Refuses to move a connector to an outbox that has another relay. */
+  void requireOwnOutbox(Outbox outbox) {
+    if (move != null
+        && outbox.isInUse()
+        && (outbox.isPolled() || !outbox.slots().equals(List.of(move.slot())))) {
+      throw CommandException.refused(
+          "%s has another relay than connector [%s]".formatted(outbox.table(), move.connector()),
+          "name a new outbox for %s with --outbox".formatted(table));
     }
   }
 
@@ -104,12 +187,13 @@ final class Adoption {
    */
   Outbox slotNames(PostgresDatabase database, Outbox outbox) throws SQLException {
     String slot = requireNonNull(arguments.get("slot_name"));
-    if (!database.holds(
-        "SELECT NOT active FROM pg_replication_slots WHERE slot_name = ? AND database = current_database()",
-        slot)) {
+    if (move == null
+        && !database.holds(
+            "SELECT NOT active FROM pg_replication_slots WHERE slot_name = ? AND database = current_database()",
+            slot)) {
       throw CommandException.refused(
           "Slot [%s] is in use, or does not exist in this database".formatted(slot),
-          "delete the previous connector, and keep its slot");
+          "delete the previous connector, and keep its slot; for a one-table connector, add --connect instead");
     }
     List<String> publications =
         arguments.containsKey("publication_name")
@@ -134,40 +218,55 @@ final class Adoption {
    */
   void rehearse(Plan plan, String outbox, List<String> preparation) throws SQLException {
     PostgresDatabase database = plan.context().database();
+    Map<String, String> rehearsed = new LinkedHashMap<>(arguments);
+    if (move != null && OneTableMove.isActive(database, move.slot())) {
+      if (move.hasBegun()) {
+        return;
+      }
+      // A slot has only one reader, so rehearse the same adoption without the slot's events.
+      rehearsed.keySet().removeAll(List.of("slot_name", "publication_name"));
+      rehearsed.putAll(
+          Map.of("send_unpublished", "false", "send_updates", "false", "send_early", "true"));
+    }
+    rehearsed.put("dry_run", "true");
     database.executeScript("BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = '2s'");
     try {
       Sql.run(database, preparation, ignored -> {}, ignored -> {});
-      Sql.run(
-          database, List.of(IDENTIFY, call(outbox, ", dry_run => true")), plan::note, plan::warn);
+      Sql.run(database, List.of(IDENTIFY, call(outbox, rehearsed)), plan::note, plan::warn);
     } finally {
       database.executeScript("ROLLBACK");
     }
   }
 
   void plan(Plan plan, String outbox) {
-    String call = call(outbox, "");
+    String call = call(outbox, arguments);
+    Plan.Action adopt = () -> Sql.run(plan.context(), List.of(IDENTIFY, call));
+    OneTableMove moved = move;
     plan.sql(
-        "Adopt %s: forward its unpublished and new rows to %s%s"
+        "%s %s: forward its unpublished and new rows to %s%s"
             .formatted(
+                moved == null
+                    ? "Adopt"
+                    : "Stop connector %s, and adopt".formatted(moved.connector()),
                 table,
                 outbox,
                 hasSlot() ? ", with the events in slot " + arguments.get("slot_name") : ""),
         List.of(call),
-        () -> Sql.run(plan.context(), List.of(IDENTIFY, call)));
+        moved == null ? adopt : () -> moved.whileStopped(adopt));
     plan.warn(
         "From then on, an insert into %s fails if its event could not be delivered."
             .formatted(table));
   }
 
-  private String call(String outbox, String suffix) {
+  private String call(String outbox, Map<String, String> given) {
     StringBuilder call =
         new StringBuilder(
             "CALL outbox_adopt(%s::regclass, outbox => %s::regclass"
                 .formatted(Sql.literal(requireNonNull(table)), Sql.literal(outbox)));
-    arguments.forEach(
+    given.forEach(
         (name, value) ->
             call.append(", %s => %s::%s".formatted(name, Sql.literal(value), typeOf(name))));
-    return call + suffix + ");";
+    return call + ");";
   }
 
   /**

@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
@@ -38,6 +39,7 @@ final class Deployment {
   private final ConnectorOptions options;
   private final Target target;
   private final Worker worker;
+  private final @Nullable OneTableMove move;
   private final List<Connector> all;
   private final Readers readers;
   private final List<Connector> existing = new ArrayList<>();
@@ -48,7 +50,9 @@ final class Deployment {
 
   private boolean rereadsSecret;
 
-  Deployment(Context context, ConnectorOptions options, Target target) throws SQLException {
+  Deployment(Context context, ConnectorOptions options, Target target, @Nullable OneTableMove move)
+      throws SQLException {
+    this.move = move;
     this.context = context;
     this.options = options;
     this.target = target;
@@ -64,6 +68,9 @@ final class Deployment {
             each ->
                 defaults.keySet().stream()
                     .allMatch(key -> each.model().setting(key, "").equals(address.get(key))));
+    if (move != null) {
+      found = new Readers(List.of(move.connector()), List.of());
+    }
     this.readers =
         found.filter(each -> each.model().isPolling() == (target.relay() == Relay.POLLING));
     if (readers.confirmed().size() < found.confirmed().size() && target.relay() == Relay.CDC) {
@@ -90,7 +97,7 @@ final class Deployment {
         isPolling
             ? Readers.hasPoller(context.database())
             : !target.planned().slots(context.database(), "active").isEmpty();
-    if (isRead || isPolling || target.inUse() || takesLeftoverSlot()) {
+    if (isRead || isPolling || target.inUse() || move != null || takesLeftoverSlot()) {
       existing.addAll(readers.confirmed());
     }
     if (isRead) {
@@ -129,11 +136,47 @@ final class Deployment {
             "delete it if it is the previous relay; otherwise choose other names with --name");
       }
     }
+    if (move == null && target.relay() == Relay.CDC) {
+      requireNoOneTableConnector();
+    }
+    requireNameIsHonored();
+    if (move != null) {
+      worker.requirePlugin(requireNonNull(Presets.of(Relay.CDC, List.of()).get(CLASS)));
+    }
     List<String> active = target.planned().slots(context.database(), "active");
     for (Rendered wanted : render()) {
       if (existing(wanted).isEmpty()) {
         requireUnused(wanted, active);
       }
+    }
+  }
+
+  private boolean isMoved(Connector connector) {
+    return move != null && move.connector().name().equals(connector.name());
+  }
+
+  private void requireNoOneTableConnector() {
+    List<Connector> found = OneTableMove.onSlotOf(context, target.planned());
+    if (!found.isEmpty()) {
+      throw CommandException.refused(
+          "Slot [%s] belongs to the one-table connector %s"
+              .formatted(target.planned().slot(), found),
+          "to move that connector, name its table with --adopt");
+    }
+  }
+
+  /** Refuses a name that neither the outbox's existing connector nor its slot has. */
+  private void requireNameIsHonored() {
+    String name = options.givenName().orElse(null);
+    if (name != null
+        && context.connectorName().isEmpty()
+        && !createsConnector()
+        && existing.stream().noneMatch(each -> each.hasName(name))
+        && !options.identifier(target.relay()).equals(target.planned().slot())) {
+      throw CommandException.refused(
+          "%s already has the connector %s, so --name %s would have no effect"
+              .formatted(target.planned().table(), existing, name),
+          "omit --name to use that connector, or give this service an outbox of its own with --outbox");
     }
   }
 
@@ -172,8 +215,12 @@ final class Deployment {
    */
   boolean carriesBytes() {
     return render().stream()
-        .map(wanted -> existing(wanted).map(Connector::model).orElse(wanted.model()))
+        .map(wanted -> existing(wanted).map(this::modelAfterMove).orElse(wanted.model()))
         .allMatch(ConnectorModel::carriesBytes);
+  }
+
+  private ConnectorModel modelAfterMove(Connector connector) {
+    return isMoved(connector) ? onCdcSource(connector).model() : connector.model();
   }
 
   /**
@@ -209,9 +256,14 @@ final class Deployment {
       rereadsSecret = ConnectorModel.isReference(password);
       password = rereadsSecret ? password : given;
       changes.put(PASSWORD, password);
-    } else if (takesLeftoverSlot() && !ConnectorModel.isReference(user)) {
-      // The connector remains from an installation whose schema was dropped. The new installation
-      // can have different group roles, so plan the grants to the connector's login role again.
+    } else if (move != null && ConnectorModel.isReference(user)) {
+      throw CommandException.usage(
+          "A config provider supplies the login role of connector [%s], and that role needs further privileges"
+              .formatted(move.connector()),
+          "name it with --db-user");
+    } else if (move != null || (takesLeftoverSlot() && !ConnectorModel.isReference(user))) {
+      // The connector remains from a one-table setup, or from an installation whose schema was
+      // dropped. Its login role therefore lacks the group role of this installation.
       login.plan(user, null);
     }
     current.settings().entrySet().stream()
@@ -243,11 +295,15 @@ final class Deployment {
     }
   }
 
-  void plan(Plan plan, String schema) {
+  void plan(Plan plan, String schema, Login login) {
     for (Rendered wanted : render()) {
       Optional<Connector> found = existing(wanted);
       if (found.isPresent()) {
-        planExisting(plan, found.get());
+        Rendered result = planExisting(plan, found.get());
+        connectors.add(result);
+        if (rereadsSecret || !result.config().equals(found.get().config())) {
+          worker.precheck(result, login.setsPassword());
+        }
         continue;
       }
       Map<String, String> config = wanted.config();
@@ -256,6 +312,7 @@ final class Deployment {
           (key, query) ->
               query.replace(" outbox_beat", " " + Sql.identifier(schema) + ".outbox_beat"));
       TopicReplicas.applyTo(config, context, options);
+      worker.precheck(wanted, login.setsPassword());
       connectors.add(wanted);
       plan.step(
           "Have the worker validate connector %s, and create it. It connects to %s:%s/%s as %s; --db-host and --db-port change the address"
@@ -275,15 +332,12 @@ final class Deployment {
     }
   }
 
-  private void planExisting(Plan plan, Connector connector) {
-    Map<String, String> ours = Presets.of(Relay.CDC, List.of());
-    String type = requireNonNull(ours.get(CLASS));
-    Rendered result = new Rendered(connector.name(), new LinkedHashMap<>(connector.config()));
-    connectors.add(result);
-    result.config().putAll(changes);
-    options.applySettings(result.config());
-    warnOfUnusedTopicPattern(plan, result);
-    if (!connector.model().isDebezium() || options.presets.contains("debezium")) {
+  private Rendered planExisting(Plan plan, Connector connector) {
+    String type = requireNonNull(Presets.of(Relay.CDC, List.of()).get(CLASS));
+    Rendered result = withOptions(connector);
+    if (isMoved(connector)) {
+      result = planMove(plan, connector);
+    } else if (!connector.model().isDebezium() || options.presets.contains("debezium")) {
       planSettings(plan, connector, result);
     } else if (!readers.confirmed().contains(connector)) {
       plan.warn(readers.doubt() + ". If it does, add --connector to move it to OutboxCdcSource.");
@@ -292,31 +346,61 @@ final class Deployment {
           "Connector %s stays on Debezium's class, because the worker has the previous plugin."
               .formatted(connector));
     } else {
-      // Move the connector from Debezium's PostgresConnector to OutboxCdcSource. Remove the table
-      // filters, Debezium's guardrail.* settings and the heartbeat query, because OutboxCdcSource
-      // does not need them. If these settings stayed, OutboxCdcSource would ignore most of them,
-      // but a table filter could do harm. If the filter excluded an outbox that is added later,
-      // OutboxCdcSource would reject the configuration.
-      result
-          .config()
-          .keySet()
-          .removeIf(
-              key ->
-                  key.matches(
-                      "table\\.(in|ex)clude\\.list|guardrail\\..*|heartbeat\\.action\\.query"));
-      result.config().put(CLASS, type);
-      if (connector.model().setting("value.converter", "").endsWith("StringConverter")
-          && !options.sets("value.converter")
-          && worker.hasPlugin(Connector.CONVERTER)) {
-        // Switch to OutboxConverter. For JSON payloads, it writes the same records as
-        // StringConverter, so consumers see no change.
-        result.config().put("value.converter", Connector.CONVERTER);
-      }
-      plan.step(
-          "Move connector %s to OutboxCdcSource%s, with its offsets and other settings"
-              .formatted(connector, result.model().carriesBytes() ? " and OutboxConverter" : ""),
-          () -> update(result));
+      result = planMove(plan, connector);
     }
+    warnOfUnusedTopicPattern(plan, result);
+    return result;
+  }
+
+  private Rendered planMove(Plan plan, Connector connector) {
+    Rendered result = onCdcSource(connector);
+    plan.step(
+        "Move connector %s to OutboxCdcSource%s, with its offsets and other settings"
+                .formatted(connector, result.model().carriesBytes() ? " and OutboxConverter" : "")
+            + (isMoved(connector) ? ", and resume it" : ""),
+        isMoved(connector) ? () -> updateAndResume(result) : () -> update(result));
+    if (isMoved(connector) && result.model().parks()) {
+      plan.note(
+          "Connector %s will park an event that it cannot send, instead of failing."
+              .formatted(connector));
+    }
+    return result;
+  }
+
+  private Rendered withOptions(Connector connector) {
+    Rendered result = new Rendered(connector.name(), new LinkedHashMap<>(connector.config()));
+    result.config().putAll(changes);
+    options.applySettings(result.config());
+    return result;
+  }
+
+  /** Returns the settings with which a connector of another class runs as OutboxCdcSource. */
+  private Rendered onCdcSource(Connector connector) {
+    Map<String, String> preset = Presets.of(Relay.CDC, List.of());
+    Rendered result = withOptions(connector);
+    // Remove the table filters, Debezium's guardrail.* settings and the heartbeat query, because
+    // OutboxCdcSource does not need them. If these settings stayed, OutboxCdcSource would ignore
+    // most of them, but a table filter could do harm. If the filter excluded an outbox that is
+    // added later, OutboxCdcSource would reject the configuration.
+    result
+        .config()
+        .keySet()
+        .removeIf(
+            key ->
+                key.matches(
+                    "(table|schema)\\.(in|ex)clude\\.list|guardrail\\..*|heartbeat\\.action\\.query"));
+    result.config().put(CLASS, requireNonNull(preset.get(CLASS)));
+    if (connector.model().setting("value.converter", "").endsWith("StringConverter")
+        && !options.sets("value.converter")
+        && worker.hasPlugin(Connector.CONVERTER)) {
+      // Switch to OutboxConverter. For JSON payloads, it writes the same records as
+      // StringConverter, so consumers see no change.
+      result.config().put("value.converter", Connector.CONVERTER);
+    }
+    if (isMoved(connector)) {
+      OneTableMove.complete(result.config(), preset, options);
+    }
+    return result;
   }
 
   /**
@@ -367,13 +451,13 @@ final class Deployment {
     }
   }
 
+  private void updateAndResume(Rendered connector) throws Exception {
+    worker.replace(connector, options::failWhereParkingCannotWork);
+    OneTableMove.resume(requireNonNull(move).control(), connector.name());
+  }
+
   private void update(Rendered connector) throws Exception {
-    context
-        .connect()
-        .call(
-            "PUT",
-            ConnectorModel.path(connector.name()) + "/config",
-            worker.validated(connector, config -> {}).config());
+    worker.replace(connector, config -> {});
     if (rereadsSecret) {
       context
           .connect()

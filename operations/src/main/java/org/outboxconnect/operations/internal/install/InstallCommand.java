@@ -42,7 +42,7 @@ import picocli.CommandLine.Option;
       "Install or upgrade an outbox and its relay, or an inbox.",
       "On PostgreSQL it applies the migrations and creates the roles, the publication and the slot. With --connect and --bootstrap-server it also creates the connector and waits for a test event. It needs a superuser, or a role with CREATEROLE and, for CDC, REPLICATION.",
       "A new installation goes into the schema outbox_connect, and an existing one stays where it is. If the database has several, name yours with --schema.",
-      "The connector gets the address of --url, and a login role whose password is read from OUTBOX_DB_PASSWORD. A new connector needs --db-password-ref, which says where the workers find that password, or else --store-password. Run it again with OUTBOX_DB_PASSWORD or --db-password-ref to change the password. An existing connector changes only by --set, --explicit-topics and the --db options, and moves from Debezium's own class to OutboxCdcSource with OutboxConverter."
+      "The connector gets the address of --url, and a login role whose password is read from OUTBOX_DB_PASSWORD. A new connector needs --db-password-ref, which says where the workers find that password, or else --store-password. Run it again with OUTBOX_DB_PASSWORD or --db-password-ref to change the password. An existing connector changes only by --set, --explicit-topics and the --db options, and moves from Debezium's own class to OutboxCdcSource with OutboxConverter. With --adopt, so does the connector of a one-table setup."
     })
 public final class InstallCommand extends Subcommand {
 
@@ -133,6 +133,9 @@ public final class InstallCommand extends Subcommand {
   protected ExitCode runOnPostgres(Context context) throws Exception {
     Control control = new Control(context, Times.duration("--timeout", timeout));
     checkInput(context.database());
+    if (context.hasConnect() && !printSql) {
+      adoption.findMove(control, options);
+    }
     Plan plan = new Plan(context);
     Migrations outbox = inbox.isAlone ? null : Migrations.find(context, SchemaScripts.OUTBOX);
     String path = context.database().text("SHOW search_path");
@@ -314,8 +317,11 @@ public final class InstallCommand extends Subcommand {
     planGrants(plan, housekeepers, "clean up", roles.name("housekeeper"));
     planGrants(plan, inserters, "insert", roles.name("inserter"));
     Deployment deployment =
-        context.hasConnect() && !printSql ? new Deployment(context, options, target) : null;
+        context.hasConnect() && !printSql
+            ? new Deployment(context, options, target, adoption.move().orElse(null))
+            : null;
     boolean creates = deployment != null && deployment.createsConnector();
+    boolean isNewRelay = creates || adoption.move().isPresent();
     boolean hasLogin = target.current().hadSlot() || Readers.hasPoller(context.database());
     Login login = new Login(plan, options, target.relay(), roles, !printSql);
     if (deployment != null) {
@@ -328,11 +334,11 @@ public final class InstallCommand extends Subcommand {
       plan.warn(
           "Without --connect, no connector gets the password. Change it there too, and restart the connector.");
     }
-    boolean isFirstRelay = deployment == null ? !hasLogin && !target.inUse() : creates;
+    boolean isFirstRelay = deployment == null ? !hasLogin && !target.inUse() : isNewRelay;
     boolean preparesStart = isFirstRelay && mayRefuseDdl(context.database(), deployment != null);
     if (deployment == null
         ? (adoption.isRequested() || preparesStart) && isFirstRelay && wouldCarryBytes(target)
-        : creates && deployment.carriesBytes()) {
+        : isNewRelay && deployment.carriesBytes()) {
       setup.planBinary();
     }
     if (deployment == null || creates) {
@@ -349,7 +355,7 @@ public final class InstallCommand extends Subcommand {
       setup.planCdcSource(wouldReadMessages(target));
     }
     if (deployment != null) {
-      deployment.plan(plan, migrations.schema());
+      deployment.plan(plan, migrations.schema(), login);
       new Proof(control, target, deployment.connectors)
           .plan(plan, requireNonNullElse(testEvent, creates));
       if (creates) {

@@ -50,6 +50,7 @@ final class Login {
   private final Roles roles;
   private final boolean isApplied;
   private String role = "";
+  private boolean setsPassword;
 
   /**
    * Prepares to add the steps for a login role to a plan.
@@ -64,6 +65,11 @@ final class Login {
     this.relay = relay;
     this.roles = roles;
     this.isApplied = isApplied;
+  }
+
+  /** Whether the planned steps create the role or change its password. */
+  boolean setsPassword() {
+    return setsPassword;
   }
 
   boolean isPasswordGiven() {
@@ -217,6 +223,7 @@ final class Login {
   }
 
   private void planRole(boolean exists, @Nullable String password, boolean generated) {
+    setsPassword = true;
     String name = Sql.identifier(role);
     String create = (exists ? "ALTER" : "CREATE") + " ROLE " + name + " LOGIN";
     String sql = "BEGIN; %s; COMMENT ON ROLE %s IS %s; COMMIT;";

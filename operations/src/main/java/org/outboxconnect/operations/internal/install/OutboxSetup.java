@@ -48,6 +48,11 @@ final class OutboxSetup {
     migrations.plan(plan);
     this.outboxes = Registry.all(database, migrations.installed());
     Outbox current = OutboxChoice.select(plan.context(), outboxes, table, home);
+    if (table == null) {
+      table = adoption.chooseOutbox(database, options, outboxes, current, home);
+      current = OutboxChoice.select(plan.context(), outboxes, table, home);
+    }
+    adoption.requireOwnOutbox(current);
     this.target = Target.choose(plan.context(), options, current, adoption);
   }
 
@@ -67,7 +72,10 @@ final class OutboxSetup {
           "Write to %s with its own functions, whose names start with the table's. outbox_write uses the default outbox %s, which every installation has, and which needs a relay of its own."
               .formatted(names.table(), home));
     }
-    Outbox registered = adoption.hasSlot() ? target.current() : names;
+    // The adoption registers the slot that it takes over. However, it would take an existing slot
+    // with the outbox's present name for the outbox's own, although that is another service's.
+    boolean isNameFree = target.current().slots(database, "true").isEmpty();
+    Outbox registered = adoption.hasSlot() && isNameFree ? target.current() : names;
     if (isNew || !registered.equals(target.current())) {
       prepare(
           "Register the outbox %s%s"

@@ -2,7 +2,9 @@ package org.outboxconnect.operations.internal.install;
 
 import static java.util.Objects.requireNonNull;
 
+import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.outboxconnect.contract.internal.Queries;
@@ -196,12 +198,63 @@ final class Removal {
     inTransaction(
         () -> {
           check.run();
-          dropObjects();
-          if (isSchemaOurs() && !database.holds(SCHEMA_HAS_OBJECTS, migrations.schema())) {
-            database.executeScript("DROP SCHEMA " + Sql.identifier(migrations.schema()));
-          }
+          dropAll();
         },
         true);
+  }
+
+  /** Drops the objects, and the schema if it is ours and empty, in the caller's transaction. */
+  void dropAll() throws SQLException {
+    dropObjects();
+    if (isSchemaOurs() && !database.holds(SCHEMA_HAS_OBJECTS, migrations.schema())) {
+      database.executeScript("DROP SCHEMA " + Sql.identifier(migrations.schema()));
+    }
+  }
+
+  /**
+   * Runs an action in one transaction that has locked these tables. A slot then shows all of their
+   * events, and no further event can be written.
+   *
+   * @param tables in the order in which a writer locks them, so adopted tables come first
+   */
+  void withoutWriters(List<String> tables, Plan.Action action) throws Exception {
+    try (Connection other = database.dataSource().getConnection();
+        Statement flush = other.createStatement()) {
+      inTransaction(
+          () -> {
+            database.executeScript("LOCK TABLE " + String.join(", ", tables));
+            // A slot shows only flushed WAL. Row locks are logged, so this commit flushes the
+            // earlier asynchronous commits.
+            flush.execute(
+                "SELECT set_config('synchronous_commit', 'local', true) FROM %s.outbox_registry FOR KEY SHARE SKIP LOCKED"
+                    .formatted(Sql.identifier(migrations.schema())));
+            action.run();
+          },
+          true);
+    }
+  }
+
+  /**
+   * Returns the installation's group roles and their members, except for administrators. Call it
+   * before the removal.
+   */
+  List<String> roles() throws SQLException {
+    return database.query(
+        """
+        SELECT DISTINCT member.rolname FROM pg_roles AS member, pg_roles AS own
+        WHERE own.rolname = ANY (%s) AND pg_has_role(member.oid, own.oid, 'MEMBER')
+          AND NOT member.rolsuper AND member.rolname <> current_user
+        """
+            .formatted(arrayOf(Roles.find(database).orElse(Roles.SHARED))),
+        row -> row.getString(1));
+  }
+
+  /** Describes those of the given roles that still exist. */
+  List<String> remaining(List<String> roles) throws SQLException {
+    return database.query(
+        "SELECT rolname || CASE WHEN rolreplication THEN ' (with REPLICATION)' ELSE '' END FROM pg_roles WHERE rolname = ANY (?::name[]) ORDER BY rolname",
+        row -> row.getString(1),
+        (Object) roles.toArray(String[]::new));
   }
 
   /**
@@ -250,6 +303,10 @@ final class Removal {
       throw CommandException.refused(
           "Cannot drop the %s: %s".formatted(migrations.name(), server.getDetail()),
           "drop or change those objects first");
+    } catch (CommandException refusal) {
+      // Release the locks before the caller resumes a connector.
+      database.executeScript("ROLLBACK");
+      throw refusal;
     }
   }
 

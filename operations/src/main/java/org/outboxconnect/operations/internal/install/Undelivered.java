@@ -67,25 +67,35 @@ final class Undelivered {
 
   /** Counts the undelivered rows, and the events in slots that no connector is reading. */
   long count() throws SQLException {
-    long events = 0;
+    long events = outsideSlots();
     for (Outbox outbox : withSlots) {
-      seen.remove(outbox.table());
-      String range = database.text(SEEN, outbox.table());
-      if (range != null) {
-        seen.put(outbox.table(), range);
-      }
       for (String slot : outbox.slots(database, "NOT active")) {
         String publication = outbox.publications().get(outbox.slots().indexOf(slot));
         events += database.number(IN_SLOT, slot, publication, outbox.table(), outbox.table());
       }
     }
-    return events + rows();
+    return events;
+  }
+
+  /** Counts the undelivered events that no slot has. */
+  long outsideSlots() throws SQLException {
+    for (Outbox outbox : withSlots) {
+      if (outbox.slots(database, "true").isEmpty()) {
+        continue; // The command has retired the slot, so its last range still applies.
+      }
+      seen.remove(outbox.table());
+      String range = database.text(SEEN, outbox.table());
+      if (range != null) {
+        seen.put(outbox.table(), range);
+      }
+    }
+    return rows();
   }
 
   /**
    * Counts the events in {@code outbox_held} and the unpublished rows. It leaves out the rows that
    * a slot has seen, unless they are fallback rows. To recognize the seen rows, it uses the {@link
-   * #SEEN} condition from the last call of {@link #count}.
+   * #SEEN} condition from the last call of {@link #outsideSlots}.
    */
   long rows() throws SQLException {
     // outboxctl spill moves heartbeat rows into outbox_held along with the events. Heartbeats are

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.contract.internal.connector.ConnectorModel.Kind;
 import org.outboxconnect.operations.internal.cli.ChangeOptions;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
@@ -17,6 +18,7 @@ import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.cli.Subcommand;
 import org.outboxconnect.operations.internal.cli.Times;
+import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Control;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
@@ -34,6 +36,7 @@ import picocli.CommandLine.Option;
     description = {
       "Remove all outboxes of an installation, with their connectors, slots and publications.",
       "It refuses while events are undelivered. Stop the services that write events first.",
+      "A slot that also carries an outbox table of your own stays, with its connector.",
       "With --adopt, it only undoes the adoption of one table, and the services can keep running."
     })
 public final class UninstallCommand extends Subcommand {
@@ -44,6 +47,16 @@ public final class UninstallCommand extends Subcommand {
       "SELECT schemaname FROM pg_publication_tables WHERE pubname = ? AND tablename = 'outbox_heartbeat' AND schemaname <> current_schema()";
   private static final String UNFORWARDED =
       "SELECT true FROM outbox_adoptions WHERE state <> 'done' OR id IN (SELECT adoption_id FROM outbox_adoption_held)";
+
+  /** Finds a table of the user's that relies on an adopted slot, and is not forwarded. */
+  private static final String UNADOPTED =
+      """
+      SELECT other::text FROM outbox_registry, outbox_unadopted_tables(publication_name) AS other
+      WHERE outbox_table = ?::regclass AND adopted_publication = publication_name
+      """;
+
+  private static final String ADOPTED =
+      "SELECT source_table::text FROM outbox_adoptions JOIN pg_class ON oid = source_table ORDER BY 1";
 
   @Mixin private AdoptionEnd adoption = new AdoptionEnd();
   @Mixin private ChangeOptions change = new ChangeOptions();
@@ -89,7 +102,7 @@ public final class UninstallCommand extends Subcommand {
           "The %s has an older version".formatted(migrations.name()),
           "upgrade it with outboxctl install first");
     } else if (adoption.isRequested()) {
-      adoption.plan(plan);
+      adoption.plan(plan, control, new Removal(context.database(), migrations));
     } else if (inboxOnly) {
       planInbox(plan, context.database(), migrations);
     } else {
@@ -129,7 +142,13 @@ public final class UninstallCommand extends Subcommand {
     PostgresDatabase database = control.context().database();
     List<Outbox> outboxes = Registry.all(database);
     List<Outbox> withSlots = withSlots(database, outboxes);
-    Set<String> connectors = connectors(plan, control.context(), outboxes);
+    List<Outbox> returned = returned(plan, withSlots);
+    List<Outbox> owning = withSlots.stream().filter(each -> !returned.contains(each)).toList();
+    Set<String> connectors =
+        connectors(
+            plan,
+            control.context(),
+            outboxes.stream().filter(each -> !returned.contains(each)).toList());
     Undelivered undelivered = new Undelivered(database, outboxes, withSlots);
     Removal removal = new Removal(database, migrations);
     plan.note(plan.context().output().advice(removal.describeRest()));
@@ -137,44 +156,134 @@ public final class UninstallCommand extends Subcommand {
     if (!discard) {
       planCatchUp(plan, control, undelivered, !connectors.isEmpty());
     }
+    List<String> running = new ArrayList<>();
     if (!connectors.isEmpty()) {
       plan.step(
           "Stop connector " + String.join(", ", connectors),
-          () -> stop(control, connectors, withSlots, undelivered));
+          () -> stop(control, connectors, running, owning, undelivered));
     }
-    planSlots(plan, control.context(), withSlots, undelivered);
-    for (String name : connectors) {
-      plan.step(
-          "Delete connector %s and its offsets".formatted(name),
-          () -> {
+    planRetirement(plan, control.context(), owning, undelivered);
+    List<String> tables = outboxes.stream().map(Outbox::table).toList();
+    List<String> locked = new ArrayList<>(database.query(ADOPTED, row -> row.getString(1)));
+    locked.addAll(tables);
+    // The last check and all irreversible changes share one lock, so no event can come between.
+    Plan.Action remove =
+        () -> {
+          Undelivered.requireNone(discard ? 0 : undelivered.count(), CATCH_UP);
+          removal.dropAll();
+          dropSlots(database, owning);
+          running.clear();
+          for (String name : connectors) {
             control.deleteOffsets(name);
             control.context().connect().call("DELETE", ConnectorModel.path(name), null);
-          });
-    }
-    String tables = outboxes.stream().map(Outbox::table).collect(Collectors.joining(", "));
+          }
+        };
     plan.step(
-        "End all adoptions, and drop %s with the functions, publications and roles that nothing else uses. These tables and views are dropped: %s"
-            .formatted(tables, String.join(", ", removal.relations())),
-        () ->
-            removal.drop(
-                () -> {
-                  database.executeScript("LOCK TABLE " + tables);
-                  Undelivered.requireNone(
-                      discard ? 0 : undelivered.rows(),
-                      "stop the writers and set the relay up again");
-                }));
+        describeRemoval(owning, connectors, tables, removal),
+        () -> {
+          List<String> roles = removal.roles();
+          try {
+            removal.withoutWriters(locked, remove);
+          } finally {
+            running.forEach(control::resume);
+          }
+          reportRoles(control.context(), removal.remaining(roles));
+        });
+  }
+
+  private static String describeRemoval(
+      List<Outbox> owning, Set<String> connectors, List<String> tables, Removal removal)
+      throws SQLException {
+    String slots =
+        owning.stream()
+            .flatMap(outbox -> outbox.slots().stream())
+            .distinct()
+            .collect(Collectors.joining(", "));
+    return (slots.isEmpty() ? "" : "Drop slot %s. ".formatted(slots))
+        + (connectors.isEmpty()
+            ? ""
+            : "Delete connector %s and its offsets. ".formatted(String.join(", ", connectors)))
+        + "End all adoptions, and drop %s with the functions, publications and roles that nothing else uses. These tables and views are dropped: %s"
+            .formatted(String.join(", ", tables), String.join(", ", removal.relations()));
+  }
+
+  private static void dropSlots(PostgresDatabase database, List<Outbox> outboxes)
+      throws SQLException {
+    for (Outbox outbox : outboxes) {
+      for (String slot : outbox.slots(database, "true")) {
+        database.execute("SELECT pg_drop_replication_slot(?)", slot);
+      }
+    }
+  }
+
+  private static void reportRoles(Context context, List<String> roles) {
+    context.output().field("remaining_roles", roles);
+    if (!roles.isEmpty()) {
+      context
+          .output()
+          .message(
+              "These roles stay: %s. Drop those that you no longer need."
+                  .formatted(String.join(", ", roles)));
+    }
+  }
+
+  /**
+   * Returns the outboxes whose slot has returned to the relay from which an adoption took it over.
+   * Such a slot and its connector stay.
+   */
+  private static List<Outbox> returned(Plan plan, List<Outbox> withSlots) throws SQLException {
+    PostgresDatabase database = plan.context().database();
+    Set<String> slots = new HashSet<>();
+    for (Outbox outbox : withSlots) {
+      String table = database.text(UNADOPTED, outbox.table());
+      List<Connector> readers = new ArrayList<>(Readers.of(plan.context(), outbox).confirmed());
+      readers.addAll(OneTableMove.onSlotOf(plan.context(), outbox));
+      if (table == null) {
+        requireOwnReader(outbox, readers);
+      } else if (readers.stream().noneMatch(each -> each.model().kind() == Kind.CDC)
+          && slots.add(outbox.slot())) {
+        plan.note(
+            "Slot %s and its connector stay, because the slot carries %s. If nothing reads the slot any more, drop it, or it retains WAL."
+                .formatted(outbox.slot(), table));
+      }
+    }
+    return withSlots.stream().filter(outbox -> slots.contains(outbox.slot())).toList();
+  }
+
+  /** Refuses if a previous connector reads the slot again, while its table is still adopted. */
+  private static void requireOwnReader(Outbox outbox, List<Connector> readers) {
+    for (Connector reader : readers) {
+      if (reader.model().isOneTable()
+          || (reader.model().isDebezium()
+              && (outbox.relay().equals("cdc")
+                  && !reader
+                      .model()
+                      .setting("heartbeat.action.query", "")
+                      .contains("outbox_beat")))) {
+        throw CommandException.refused(
+            "Connector [%s] reads slot [%s], but is not the relay of %s"
+                .formatted(reader, outbox.slot(), outbox.table()),
+            "to keep that connector and its slot, first run `outboxctl uninstall --adopt TABLE`; otherwise delete the connector");
+      }
+    }
+  }
+
+  /** Refuses while an adoption or a replay has events that it has not written to an outbox. */
+  static void requireSettled(PostgresDatabase database) throws SQLException {
+    if (database.holds(UNFORWARDED)) {
+      throw CommandException.refused(
+          "An adopted table has events that were not forwarded; outboxctl status names it",
+          "forward them with outboxctl install --adopt TABLE, or return them with outboxctl uninstall --adopt TABLE");
+    } else if (database.holds("SELECT true FROM outbox_replays WHERE state = 'running'")) {
+      throw CommandException.refused(
+          "A replay has not finished", "run outboxctl replay --resume or --cancel");
+    }
   }
 
   private List<Outbox> withSlots(PostgresDatabase database, List<Outbox> outboxes)
       throws SQLException {
-    if (!discard && database.holds(UNFORWARDED)) {
-      throw CommandException.refused(
-          "An adopted table has events that were not forwarded; outboxctl status names it",
-          "forward them with outboxctl install --adopt TABLE, or return them with outboxctl uninstall --adopt TABLE");
-    } else if (!discard
-        && database.holds("SELECT true FROM outbox_replays WHERE state = 'running'")) {
-      throw CommandException.refused(
-          "A replay has not finished", "run outboxctl replay --resume or --cancel");
+    if (!discard) {
+      requireSettled(database);
     }
     List<Outbox> found = new ArrayList<>();
     for (Outbox outbox : outboxes) {
@@ -247,14 +356,19 @@ public final class UninstallCommand extends Subcommand {
   /**
    * Stops the connectors. If writers have added events since the relay caught up, this method
    * resumes the connectors that were running, and fails the command.
+   *
+   * @param running receives the connectors that were running
    */
   private void stop(
-      Control control, Set<String> connectors, List<Outbox> withSlots, Undelivered undelivered)
+      Control control,
+      Set<String> connectors,
+      List<String> running,
+      List<Outbox> withSlots,
+      Undelivered undelivered)
       throws Exception {
-    List<String> running =
-        connectors.stream()
-            .filter(name -> !control.status(name).state().matches("STOPPED|PAUSED"))
-            .toList();
+    connectors.stream()
+        .filter(name -> !control.status(name).state().matches("STOPPED|PAUSED"))
+        .forEach(running::add);
     for (String name : connectors) {
       control.stop(name);
     }
@@ -269,29 +383,22 @@ public final class UninstallCommand extends Subcommand {
   }
 
   /**
-   * Plans to drop the slots. A slot can still contain events that were written after the connectors
-   * were stopped. Unless {@code --discard-undelivered} is given, the planned step therefore copies
-   * those events into the outbox table before it drops the slot. If the outbox table then contains
-   * undelivered events, the command fails. It has not dropped any table at that point, so the
-   * events are not lost.
+   * Plans to retire the slots whose writers emit logical decoding messages, because no lock keeps
+   * those writers out. The step copies any event that was written after the connectors were stopped
+   * into the outbox table, and drops the slot. If it has copied one, the command fails. It has not
+   * dropped any table at that point, so the event is not lost.
    */
-  private void planSlots(
+  private void planRetirement(
       Plan plan, Context context, List<Outbox> withSlots, Undelivered undelivered) {
     Set<List<String>> planned = new HashSet<>();
     for (Outbox outbox : withSlots) {
-      if (planned.add(outbox.slots())) {
+      if (!discard && outbox.messages() && planned.add(outbox.slots())) {
         plan.step(
-            "Drop slot " + String.join(", ", outbox.slots()),
+            "Retire slot " + String.join(", ", outbox.slots()),
             () -> {
-              if (discard) {
-                for (String slot : outbox.slots(context.database(), "true")) {
-                  context.database().execute("SELECT pg_drop_replication_slot(?)", slot);
-                }
-              } else {
-                Sql.run(context, Sql.files(outbox.table(), "recovery/retire_slot.sql"));
-                Undelivered.requireNone(
-                    undelivered.rows(), "stop the writers and deliver them with outboxctl recover");
-              }
+              Sql.run(context, Sql.files(outbox.table(), "recovery/retire_slot.sql"));
+              Undelivered.requireNone(
+                  undelivered.rows(), "stop the writers and deliver them with outboxctl recover");
             });
       }
     }

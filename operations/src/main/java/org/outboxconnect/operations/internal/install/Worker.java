@@ -1,12 +1,15 @@
 package org.outboxconnect.operations.internal.install;
 
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
+import org.outboxconnect.operations.internal.render.ConnectorOptions;
 import org.outboxconnect.operations.internal.render.Presets;
 import org.outboxconnect.operations.internal.render.Relay;
 import org.outboxconnect.operations.internal.render.Rendered;
@@ -16,6 +19,10 @@ record Worker(Context context, Relay relay) {
 
   private static final String OVERRIDE = "producer.override.";
   private static final String INTERCEPTOR = OVERRIDE + "interceptor.classes";
+
+  /** The keys whose errors can come from a role, schema or slot that the plan has yet to create. */
+  private static final String DEPENDS_ON_DATABASE =
+      "database\\..*|slot\\.name|publication\\.name|table|connector\\.class|.*on\\.violation";
 
   void requirePlugin(String type) {
     if (!hasPlugin(type)) {
@@ -31,6 +38,32 @@ record Worker(Context context, Relay relay) {
         .call("GET", "/connector-plugins?connectorsOnly=false", null)
         .findValuesAsText("class")
         .contains(type);
+  }
+
+  /**
+   * Refuses, before the plan's first change, the errors that no step of the plan removes: an
+   * invalid setting, a reference that the worker cannot resolve, and a server that it cannot reach.
+   *
+   * @param setsPassword whether the plan creates the login role or changes its password
+   */
+  void precheck(Rendered connector, boolean setsPassword) {
+    Map<String, List<String>> errors = errors(connector);
+    Set<String> overrides = Presets.of(relay, List.of()).keySet();
+    errors.keySet().removeIf(key -> key.startsWith(OVERRIDE) && overrides.contains(key));
+    boolean isFinal =
+        errors.keySet().stream().anyMatch(key -> !key.matches(DEPENDS_ON_DATABASE))
+            || (!setsPassword && errors.containsKey(ConnectorOptions.PASSWORD))
+            || errors.values().toString().matches("(?s).*(config\\.providers|SQLSTATE 08001).*");
+    if (isFinal) {
+      throw rejection(
+          connector, errors, "correct that and repeat this command; nothing was changed");
+    }
+  }
+
+  /** Validates the new settings of an existing connector, and applies them. */
+  void replace(Rendered connector, Consumer<Map<String, String>> adapt) {
+    String path = ConnectorModel.path(connector.name()) + "/config";
+    context.connect().call("PUT", path, validated(connector, adapt).config());
   }
 
   /**
@@ -74,14 +107,26 @@ record Worker(Context context, Relay relay) {
       errors = errors(connector);
     }
     if (!errors.isEmpty()) {
-      throw CommandException.refused(
-          "The worker rejects connector [%s]: %s".formatted(connector.name(), errors),
-          "correct that and run install again"
-              + (relay == Relay.CDC
-                  ? "; the slot retains WAL until then, or until uninstall"
-                  : ""));
+      throw rejection(
+          connector,
+          errors,
+          "correct that and repeat this command"
+              + (relay == Relay.CDC ? "; the slot retains WAL until then" : ""));
     }
     return connector;
+  }
+
+  /** Avoids the form {@code password=…}, whose rest the output would hide as a secret. */
+  private static CommandException rejection(
+      Rendered connector, Map<String, List<String>> errors, String hint) {
+    List<String> texts = new ArrayList<>();
+    errors.forEach(
+        (key, all) ->
+            all.forEach(text -> texts.add(text.contains(key) ? text : key + ": " + text)));
+    return CommandException.refused(
+        "The worker rejects connector [%s]: %s"
+            .formatted(connector.name(), String.join(" ", texts)),
+        hint);
   }
 
   private Map<String, List<String>> errors(Rendered connector) {

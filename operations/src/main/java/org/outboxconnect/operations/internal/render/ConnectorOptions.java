@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.ExplicitTopics;
@@ -211,6 +212,11 @@ public final class ConnectorOptions {
   /** Whether {@code --topic-pattern} is given. */
   public boolean hasTopicPattern() {
     return topicPattern != null;
+  }
+
+  /** The value of {@code --name}, if it is given. */
+  public Optional<String> givenName() {
+    return Optional.ofNullable(name);
   }
 
   /** The name of the connector, without a shard suffix. */

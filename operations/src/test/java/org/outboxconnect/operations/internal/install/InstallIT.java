@@ -107,7 +107,20 @@ class InstallIT {
 
     String reference = "${dir:%s:db-password}".formatted(Installation.connect().secretsFolder());
     assertThat(install(ctl, "--db-password-ref=${file:/nonexistent:key}").exits(1).err())
+        .contains("The worker has not replaced the reference in database.password")
+        .contains("config provider [file]")
+        .doesNotContain("…");
+    assertThat(
+            install(ctl, "--db-password-ref=" + reference, "--set=snapshot.mode=initial")
+                .exits(1)
+                .err())
+        .contains("snapshot.mode");
+    assertThat(
+            install(ctl, "--relay=polling", "--db-password-ref=${file:/nonexistent:key}")
+                .exits(1)
+                .err())
         .contains("config provider [file]");
+    assertThat(shop.texts(LEFTOVERS)).isEmpty();
     assertThat(install(ctl, "--db-password-ref=" + reference, QUICK[0]).exits(0).out())
         .contains("was delivered");
     JsonNode config = shop.rest().config(shop.name());

@@ -285,8 +285,8 @@ class SharedServerIT {
 
       assertThat(both.run("install", "--dry-run").exits(0).out())
           .contains("connects to %s:%d/".formatted(primary.host(), primary.port()));
-      assertThat(both.run("install", "--dry-run", "--db-host=db").exits(0).out())
-          .contains("connects to db:%d/".formatted(primary.port()));
+      assertThat(both.run("install", "--dry-run", "--db-host=localhost").exits(0).out())
+          .contains("connects to localhost:%d/".formatted(primary.port()));
       assertThat(Ctl.PLAIN.run("status", "--url", url.formatted("")).exits(1).err())
           .contains("is a standby");
     }

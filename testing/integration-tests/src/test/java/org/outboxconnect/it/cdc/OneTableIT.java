@@ -1,7 +1,6 @@
 package org.outboxconnect.it.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.outboxconnect.it.cdc.CdcPipeline.CONNECTOR;
 import static org.outboxconnect.it.cdc.CdcPipeline.GENEROUS;
 import static org.outboxconnect.it.cdc.CdcPipeline.PASSWORD;
 
@@ -11,11 +10,17 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -24,12 +29,13 @@ import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.contract.internal.postgresql.OneTable;
 import org.outboxconnect.it.polling.Tools;
 import org.outboxconnect.stack.process.Wait;
 
 /**
- * The one-table setup and its move to the full installation. The pipeline's own database has a full
- * installation, which gives the records to compare with.
+ * The one-table setup, its move to the full installation and its way back. The pipeline's own
+ * database has a full installation, which gives the records to compare with.
  */
 @Tag("extended")
 class OneTableIT {
@@ -39,7 +45,9 @@ class OneTableIT {
   private static final String DATABASE = "small";
   private static final String SERVICE = "small_service";
   private static final String RELAY = "small_connector";
+  private static final String GO_BACK = "uninstall --adopt public.outbox --to-one-table";
   private static final String SAMPLES = "sample.events";
+  private static final byte[] BYTES = {0, -1, 10};
   private static final Map<String, String> TRACE =
       Map.of("traceparent", "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01");
 
@@ -51,7 +59,7 @@ class OneTableIT {
           sample("o-1", "[\"%s\"]".formatted("toasted ".repeat(20_000))).build());
 
   @Test
-  void should_give_the_same_records_and_move_to_the_full_installation_without_loss()
+  void should_give_the_same_records_and_move_to_the_full_installation_and_back_without_loss()
       throws Exception {
     List<String> ofFullInstallation = recordsOfFullInstallation();
     startOneTableSetup();
@@ -63,6 +71,7 @@ class OneTableIT {
     writeRetainedHistory(retaining);
 
     AtomicReference<OutboxWriter> deployed = new AtomicReference<>(oneTable);
+    AtomicInteger binaries = new AtomicInteger();
     try (PlainWriters writers =
             new PlainWriters(
                 PIPELINE,
@@ -73,29 +82,37 @@ class OneTableIT {
                   writer.append(connection, OutboxEvent.of("moved", key, "RolledBack", "-1"));
                   connection.rollback();
                   writer.append(connection, OutboxEvent.of("moved", key, "Placed", "" + number));
+                  if (aggregate == 1) {
+                    writer.appendAll(connection, binaryAndTombstone(binaries.incrementAndGet()));
+                  }
                   Queries.execute(connection, "SELECT pg_sleep(0.004)");
                   connection.commit();
                 });
         TopicReader moved = PIPELINE.reader("moved.events")) {
       moved.await(100);
-      PIPELINE.rest().delete(CONNECTOR);
-      Wait.require(
-          "the slot to be free",
-          GENEROUS,
-          () -> query("SELECT 1 FROM pg_replication_slots WHERE active").isEmpty());
-      writers.awaitMore(); // these exist only in the slot
 
-      moveToFullInstallation();
+      outboxctl(0, "install --writer %s --copy-after 0s --adopt public.outbox".formatted(SERVICE));
 
-      deployed.set(traced().oneTable().build());
       writers.awaitMore();
       deployed.set(traced().build());
+      writers.awaitMore();
+      assertThat(recordsOf(oneTable)).isEqualTo(ofFullInstallation);
+      assertThat(query("SELECT concat(problem, possible_gap) FROM outbox_connect.outbox_status"))
+          .containsExactly("");
+
+      assertThat(outboxctl(1, GO_BACK)).contains("deploy every service with oneTable()");
+      deployed.set(oneTable);
+      writers.awaitMore();
+      outboxctl(0, GO_BACK);
+      writers.awaitMore();
+      assertThat(outboxctl(0, "uninstall")).contains("These roles stay", RELAY, SERVICE);
       writers.finishAndVerify("moved.events");
     }
 
+    verifyBinaries(binaries.get());
     assertThat(recordsOf(oneTable)).isEqualTo(ofFullInstallation);
-    assertThat(query("SELECT concat(problem, possible_gap) FROM outbox_connect.outbox_status"))
-        .containsExactly("");
+    assertThat(query("SELECT tgname FROM pg_trigger")).isEmpty();
+    assertThat(PIPELINE.rest().get("/connectors/outbox/offsets").toString()).doesNotContain("gap");
     try (TopicReader history = PIPELINE.reader("history.events")) {
       write(oneTable, List.of(OutboxEvent.of("history", "h", "Last", "\"last\"")));
       assertThat(history.awaitText("last")).as("a confirmed row is not sent again").hasSize(2);
@@ -123,15 +140,17 @@ class OneTableIT {
       statement.execute(
           "CREATE ROLE %s LOGIN REPLICATION PASSWORD '%s'".formatted(RELAY, PASSWORD));
       statement.execute(script.replace("my_service", SERVICE));
-      statement.execute("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+      statement.execute(Files.readString(CdcPipeline.root().resolve(OneTable.REPAIR)));
     }
     PIPELINE.create(
         CdcPipeline.confirmingOften(PIPELINE.packagedConnector("outbox-one-table.json"))
+            .with("database.hostname", PIPELINE.stack().postgres().host())
+            .with("database.port", String.valueOf(PIPELINE.stack().postgres().port()))
             .with("database.dbname", DATABASE)
             .with("database.user", RELAY));
   }
 
-  /** Leaves a row that Debezium has delivered and confirmed, but that looks unpublished. */
+  /** Leaves a row that the connector has delivered and confirmed, but that looks unpublished. */
   private static void writeRetainedHistory(OutboxWriter retaining) throws SQLException {
     write(retaining, List.of(OutboxEvent.of("history", "h", "Retained", "{}")));
     String end = query("SELECT pg_current_wal_lsn()").get(0);
@@ -140,22 +159,49 @@ class OneTableIT {
         "the slot to pass the row", GENEROUS, () -> !query(confirmed.formatted(end)).isEmpty());
   }
 
-  private static void moveToFullInstallation() throws Exception {
+  private static String outboxctl(int exitCode, String command) throws Exception {
     var postgres = PIPELINE.stack().postgres();
     String arguments =
-        "install --yes --store-password --url postgres://%s:%s@%s:%d/%s --connect %s --bootstrap-server %s --db-user %s --writer %s --copy-after 0s --adopt public.outbox --adopt-arg slot_name=outbox"
+        "%s --yes --url postgres://%s:%s@%s:%d/%s --connect %s"
             .formatted(
+                command,
                 postgres.user(),
                 postgres.password(),
                 postgres.host(),
                 postgres.port(),
                 DATABASE,
-                PIPELINE.stack().connect().worker(0).restUrl(),
-                PIPELINE.stack().broker().bootstrapServers(),
-                RELAY,
-                SERVICE);
-    System.out.println(
-        Tools.run(0, Tools.OUTBOXCTL, arguments, Map.of("OUTBOX_DB_PASSWORD", PASSWORD)));
+                PIPELINE.stack().connect().worker(0).restUrl());
+    String output = Tools.run(exitCode, Tools.OUTBOXCTL, arguments);
+    System.out.println(output);
+    return output;
+  }
+
+  private static List<OutboxEvent> binaryAndTombstone(int number) {
+    OutboxEvent.Builder binary = OutboxEvent.builder().payloadBytes(BYTES, "application/avro");
+    return Stream.of(binary, OutboxEvent.builder().tombstone())
+        .map(event -> event.aggregateType("binary").aggregateId("" + number).eventType("E").build())
+        .toList();
+  }
+
+  /** Each key has first its bytes and then its tombstone. */
+  private static void verifyBinaries(int keys) {
+    Map<String, Set<String>> values = new HashMap<>();
+    try (TopicReader reader = PIPELINE.reader("binary.events")) {
+      Wait.require(
+          "all binary events",
+          GENEROUS,
+          () -> {
+            for (ConsumerRecord<byte[], byte[]> record : reader.await((int) reader.end())) {
+              values
+                  .computeIfAbsent(TopicReader.key(record), key -> new LinkedHashSet<>())
+                  .add(Arrays.toString(record.value()));
+            }
+            return values.values().stream().mapToInt(Set::size).sum() >= 2 * keys;
+          });
+    }
+    assertThat(values).hasSize(keys);
+    assertThat(values.values().stream().map(List::copyOf).distinct())
+        .containsExactly(List.of(Arrays.toString(BYTES), "null"));
   }
 
   /** Writes the samples alone and as a list, and returns the distinct new records. */
