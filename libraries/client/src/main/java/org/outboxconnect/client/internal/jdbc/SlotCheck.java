@@ -20,22 +20,19 @@ public final class SlotCheck {
   public static final SlotCheck SAME_NAME = new SlotCheck("pubname", "true", "");
 
   /**
-   * The publications that list the table by name. PostgreSQL 14 has no column {@code prqual}, and
-   * then resolves that name in the outer query.
+   * The entries of the publications that list the table by name. PostgreSQL 14 has no column {@code
+   * prqual}, and then resolves that name in the outer query.
    */
-  private static final String PUBLICATIONS =
+  private static final String ENTRIES =
       """
       (SELECT NULL AS prqual) AS absent,
       LATERAL (SELECT prpubid, xmax, prqual IS NULL AS has_all_rows FROM pg_catalog.pg_publication_rel
-               WHERE prrelid = %s::regclass) AS entry
-      JOIN pg_catalog.pg_publication AS publication ON publication.oid = prpubid AND %s""";
+               WHERE prrelid = %s::regclass) AS entry""";
 
   /** A catalog's path has the database's OID, and costs less than a scan of pg_database. */
   private static final String IS_OURS =
       "plugin = 'pgoutput' AND NOT temporary AND datoid = pg_catalog.split_part("
           + "pg_catalog.pg_relation_filepath('pg_catalog.pg_class'), '/', -2)::oid";
-
-  private static final String IS_UNTOUCHED = "entry.xmax = 0 AND publication.xmax = 0";
 
   /**
    * What becomes of a table's inserts, from the worst case to the best. Each condition applies to
@@ -58,7 +55,7 @@ public final class SlotCheck {
     LOST("wal_status = 'lost'", "PostgreSQL has invalidated the slot"),
     /** A slot that is being created, or a setup that became right after the quick check. */
     CHANGING(
-        "wal_status IS NULL OR confirmed_flush_lsn IS NULL OR " + IS_UNTOUCHED,
+        "wal_status IS NULL OR confirmed_flush_lsn IS NULL OR entry.xmax = 0 AND publication.xmax = 0",
         "the slot or the publication was still being set up"),
     /** The quick check has failed only because a change of the publication was rolled back. */
     CARRIED("true", ""),
@@ -125,13 +122,16 @@ public final class SlotCheck {
 
   /**
    * Returns the quick check, which is part of every write. If it is true, a slot carries the
-   * inserts. If it is false, {@link #state} decides.
+   * inserts. If it is false, {@link #state} decides. Nested arrays cost less than joins, and leave
+   * the planner no worse choice.
    */
   String isCarried(TableName table) {
     return """
-        EXISTS (SELECT FROM %s JOIN pg_catalog.pg_get_replication_slots() ON slot_name = %s
-          WHERE %s AND pubinsert AND has_all_rows AND wal_status <> 'lost' AND confirmed_flush_lsn IS NOT NULL AND %s)"""
-        .formatted(publications(table), slot, IS_UNTOUCHED, IS_OURS);
+        EXISTS (SELECT FROM pg_catalog.pg_get_replication_slots()
+          WHERE wal_status <> 'lost' AND confirmed_flush_lsn IS NOT NULL AND %s AND slot_name = ANY (ARRAY(
+            SELECT %s::name FROM pg_catalog.pg_publication WHERE xmax = 0 AND pubinsert AND %s AND oid = ANY (ARRAY(
+              SELECT prpubid FROM %s WHERE entry.xmax = 0 AND has_all_rows)))))"""
+        .formatted(IS_OURS, slot, isThePublication, ENTRIES.formatted(table.literal()));
   }
 
   /** Returns an expression for the name of the {@link State}, after the quick check has failed. */
@@ -144,22 +144,21 @@ public final class SlotCheck {
         CASE WHEN EXISTS (SELECT FROM pg_catalog.pg_trigger AS forwarder
                           WHERE tgrelid = %s::regclass AND tgname = 'outbox_forward' AND %s) THEN '%s'
         ELSE coalesce((
-          SELECT state FROM %s LEFT JOIN pg_catalog.pg_get_replication_slots() ON slot_name = %s,
+          SELECT state FROM %s
+            JOIN pg_catalog.pg_publication AS publication ON publication.oid = prpubid AND %s
+            LEFT JOIN pg_catalog.pg_get_replication_slots() ON slot_name = %s,
             LATERAL (SELECT CASE %s END AS state) AS judged
           ORDER BY pg_catalog.array_position('{%s}'::text[], state) DESC LIMIT 1), '%s') END"""
         .formatted(
             table.literal(),
             isCurrent("forwarder"),
             State.ADOPTED,
-            publications(table),
+            ENTRIES.formatted(table.literal()),
+            isThePublication,
             slot,
             cases,
             Arrays.stream(State.values()).map(State::name).collect(joining(",")),
             State.NOT_LISTED);
-  }
-
-  private String publications(TableName table) {
-    return PUBLICATIONS.formatted(table.literal(), isThePublication);
   }
 
   /**
