@@ -17,7 +17,7 @@
     @if(sample.watch().mode() == OutboxMode.POLLING || sample.watch().mode() == OutboxMode.RETAINED)
       @template.figure("Waiting rows", value = sample.waiting().value().map(Format::rows).orElse(null))
     @endif
-    @template.figure("Fallback rows", value = sample.kept().map(Format::rows).orElse(null))
+    @template.figure(sample.isOneTable() ? "Rows that stayed" : "Fallback rows", value = sample.kept().map(Format::rows).orElse(null))
     @if(relay != null && relay.isPolling())
       @template.figure("Instances", value = relay.instances().isEmpty() ? "none" : String.join(", ", relay.instances()))
     @endif
