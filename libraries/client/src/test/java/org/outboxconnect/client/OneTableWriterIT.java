@@ -463,8 +463,10 @@ class OneTableWriterIT {
     database.execute(DROP_SLOT);
 
     try (Connection connection = database.begin()) {
+      int next = 0;
       for (Route route : Route.values()) {
-        route.write(writer, connection, numbered(2 * route.ordinal(), 2 * route.ordinal() + 2));
+        route.write(writer, connection, numbered(next, next + 2));
+        next += 2;
       }
       connection.commit();
     }
