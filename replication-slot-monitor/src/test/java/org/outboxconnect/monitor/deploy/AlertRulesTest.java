@@ -48,6 +48,11 @@ class AlertRulesTest {
         rules.substring(rules.indexOf("alert: " + kind.alertName()), rules.indexOf(kind.runbook()));
 
     assertThat(List.of(rule, Files.readString(Yaml.ROOT.resolve(kind.runbook()))))
+        .allMatch(text -> text.contains("repair.sql"))
+        // The one-table setup has no safety copies, so its texts do state a loss.
+        .map(
+            text ->
+                text.replaceAll("(?s:## In the one-table.*)|In the one-table.*repair\\.sql", ""))
         .allSatisfy(
             text ->
                 assertThat(text)
