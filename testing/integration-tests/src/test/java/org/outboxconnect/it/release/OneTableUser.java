@@ -123,17 +123,21 @@ final class OneTableUser extends PageReader {
   }
 
   void movesToTheFullInstallation() throws IOException, SQLException {
-    paste("-X DELETE");
-    write(writer, "during the move");
-
     terminal.run(confirmed(next("--adopt")));
 
-    awaitDelivery("during the move");
     delivers(writer, "with the option");
-    delivers(OutboxWriter.builder().build(), "without the option");
+    delivers(OutboxWriter.builder().table("outbox_connect.outbox").build(), "without the option");
     assertThat(
             query("SELECT concat(relay, problem, possible_gap) FROM outbox_connect.outbox_status"))
         .containsExactly("cdc");
+  }
+
+  void goesBackToOneTable() throws IOException, SQLException {
+    terminal.run(confirmed(next("--to-one-table")));
+    terminal.run(confirmed(next("uninstall")));
+
+    delivers(writer, "after going back");
+    assertThat(query("SELECT count(*) FROM outbox")).containsExactly("0");
   }
 
   void movesTheInbox() throws IOException, SQLException {
@@ -146,7 +150,7 @@ final class OneTableUser extends PageReader {
 
   /** Confirms the plan of the command, which has no terminal here. */
   private static String confirmed(String command) {
-    return command.replaceFirst(Pattern.quote("outboxctl install"), "$0 --yes");
+    return command.replaceFirst("outboxctl (un)?install", "$0 --yes");
   }
 
   private void delivers(OutboxWriter chosen, String text) throws SQLException {

@@ -78,6 +78,7 @@ class ReleaseIT {
       user.repairsALostSlot();
       user.addsAndRemovesASecondService();
       user.movesToTheFullInstallation();
+      user.goesBackToOneTable();
       user.movesTheInbox();
 
       assertThat(user.remainingCommands()).isEmpty();
