@@ -28,7 +28,12 @@ DECLARE
 
   batch_rows  CONSTANT int := 10000;         -- how many rows are sent under one table lock
   lock_wait   CONSTANT text := '500ms';      -- how long writers may queue behind a request for that lock
+  vacuum_wait CONSTANT text := '5s';         -- exceeds deadlock_timeout, after which autovacuum gives way
   patience    CONSTANT interval := '2 min';  -- how long the repair waits for one thing
+
+  -- In these minor versions, a slot can keep an outdated view of a publication after it has changed.
+  has_stale_cache CONSTANT boolean := version < 140018 OR version BETWEEN 150000 AND 150012
+    OR version BETWEEN 160000 AND 160008 OR version BETWEEN 170000 AND 170004;
 
   -- The writer marks a row with one of these times, plus its position in the WAL as microseconds.
   stayed          CONSTANT timestamptz := '3000-01-01 00:00:00+00';
@@ -47,13 +52,13 @@ DECLARE
   outbox       record;
   lines        text[];
   is_first     boolean;     -- whether no slot has existed yet
-  is_replacing boolean;     -- whether a gap is open, because a lost slot is being replaced
+  is_replacing boolean;     -- whether a gap is open, because a lost slot or a faulty entry is being replaced
   taken_out    jsonb;       -- the tables that the repair must add again, each with its column list
   old_notes    jsonb;
   named        regclass;
   outboxes     regclass[];
   listed       regclass[];
-  filtered     regclass[];
+  faulty       regclass[];  -- those that are listed, but whose rows the slot may omit
   markable     regclass[];  -- those that have the column published_at
   needs_proof  boolean;
 
@@ -62,7 +67,11 @@ DECLARE
   horizon      xid8;
   proof_lsn    pg_lsn;
   finished     regclass[] := '{}';
+  was_first    boolean := false;
+  added        regclass[] := '{}';
   added_by     xid;
+  as_added     text[] := '{}';  -- the versions of the publication and of each entry that this run has added
+  added_since  xid;
   has_changed  boolean := false;
   waiting_for  text;
   last_wait    text;
@@ -72,6 +81,7 @@ DECLARE
   extends_gap  boolean;
   has_rows     boolean;
   is_last      boolean;
+  is_carried   boolean;
   oldest       text;
   ids          uuid[];
   to_delete    uuid[];
@@ -120,6 +130,7 @@ BEGIN
 
     lines := coalesce(string_to_array(obj_description(pub.oid, 'pg_publication'), E'\n'), '{}');
     is_first := first_note = ANY (lines);
+    was_first := was_first OR is_first;
     SELECT coalesce(progress -> 'gap' = 'true', false), coalesce(progress -> 'tables', '{}') INTO is_replacing, taken_out
     FROM (SELECT (SELECT substr(line, length(progress_note) + 1)::jsonb FROM unnest(lines) AS line
                   WHERE starts_with(line, progress_note) LIMIT 1)) AS noted (progress);
@@ -128,7 +139,7 @@ BEGIN
 
     -- PostgreSQL 14 has neither row filters nor column lists, so those are read through to_jsonb.
     SELECT coalesce(array_agg(prrelid), '{}'), coalesce(array_agg(prrelid) FILTER (WHERE to_jsonb(entry) ->> 'prqual' IS NOT NULL), '{}')
-    INTO listed, filtered
+    INTO listed, faulty
     FROM pg_publication_rel AS entry
     WHERE prpubid = pub.oid
       AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = prrelid AND attname IN ('aggregate_type', 'aggregate_id'));
@@ -147,6 +158,16 @@ BEGIN
     END IF;
     outboxes := ARRAY(SELECT DISTINCT member FROM unnest(outboxes || named) AS member WHERE member IS NOT NULL ORDER BY 1);
     markable := ARRAY(SELECT attrelid FROM pg_attribute WHERE attrelid = ANY (outboxes) AND attname = 'published_at');
+
+    -- A listed table with rows that stayed may have been added by hand, which such a slot can overlook.
+    FOR target IN
+      SELECT member FROM unnest(listed) AS member
+      WHERE has_stale_cache AND member = ANY (markable) AND member <> ALL (added || faulty)
+        AND has_table_privilege(member, 'SELECT') AND NOT row_security_active(member)
+    LOOP
+      EXECUTE format('SELECT EXISTS (SELECT FROM %s WHERE published_at >= $1)', target) INTO has_rows USING stayed;
+      faulty := faulty || CASE WHEN has_rows THEN ARRAY[target] END;
+    END LOOP;
 
     -- Before PostgreSQL 18, a slot cannot decode a change from a time when the publication did not exist.
     needs_proof := version < 180000 AND NOT is_proven AND the_slot.slot_name IS NOT NULL
@@ -229,15 +250,17 @@ BEGIN
       END;
 
     ELSIF the_slot.slot_name IS NULL AND (listed <> '{}' OR NOT is_first AND NOT is_replacing)
-      OR NOT pub.pubinsert OR filtered <> '{}'
+      OR NOT pub.pubinsert OR faulty <> '{}'
     THEN
       -- Take the tables out. The lock waits for the writers that have already deleted a row.
       IF the_slot.slot_name IS NOT NULL AND pub.pubinsert THEN
-        listed := filtered;
+        listed := faulty;
       END IF;
       BEGIN
-        PERFORM set_config('lock_timeout', lock_wait, true);
+        PERFORM set_config('lock_timeout', vacuum_wait, true);
         IF listed <> '{}' THEN
+          EXECUTE format('LOCK %s IN SHARE UPDATE EXCLUSIVE MODE', array_to_string(listed, ', '));
+          PERFORM set_config('lock_timeout', lock_wait, true);
           EXECUTE format('LOCK %s IN EXCLUSIVE MODE', array_to_string(listed, ', '));
           SELECT taken_out || jsonb_object_agg((pg_identify_object('pg_class'::regclass, prrelid, 0)).identity, ARRAY(
             SELECT attname FROM pg_attribute WHERE attrelid = prrelid AND to_jsonb(entry) -> 'prattrs' @> to_jsonb(attnum)))
@@ -252,9 +275,10 @@ BEGIN
             CASE WHEN pub.pubtruncate THEN 'truncate' END));
           RAISE NOTICE 'Publication % now publishes inserts.', publication;
         END IF;
+        is_replacing := NOT is_first;
+        extends_gap := is_replacing;
+        finished := '{}';
         IF the_slot.slot_name IS NULL AND NOT is_first THEN
-          is_replacing := true;
-          extends_gap := true;
           RAISE WARNING 'Slot % is lost, and so are the events that it had not delivered.', slot
             USING HINT = 'The monitor reports a possible gap until you run schema/one-table/acknowledge.sql. See docs/guides/one-table.md#a-possible-gap.';
         END IF;
@@ -320,9 +344,16 @@ BEGIN
       END IF;
       is_last := cardinality(ids) < batch_rows;
 
+      -- Once this run has added the table, the slot carries even the rows that stay. That holds while the
+      -- slot is the same, and the publication and its entry are unchanged.
+      is_carried := age(the_slot.catalog_xmin) >= age(added_since) AND EXISTS (
+        SELECT FROM pg_publication_rel WHERE prpubid = pub.oid AND prrelid = target AND concat(pub.xmin, '/', oid) = ANY (as_added));
+
       BEGIN
-        PERFORM set_config('lock_timeout', lock_wait, true);
+        PERFORM set_config('lock_timeout', vacuum_wait, true);
         IF target <> ALL (listed) THEN
+          EXECUTE format('LOCK %s IN SHARE UPDATE EXCLUSIVE MODE', target);
+          PERFORM set_config('lock_timeout', lock_wait, true);
           -- Under the lock, every row that has stayed is visible, and no writer can overtake it.
           EXECUTE format('LOCK %s IN EXCLUSIVE MODE', target);
           IF is_last AND target = ANY (markable) THEN
@@ -331,9 +362,21 @@ BEGIN
           SELECT '(' || string_agg(quote_ident(name), ', ') || ')' INTO columns
           FROM jsonb_array_elements_text(taken_out -> outbox.name) AS name;
           EXECUTE format('ALTER PUBLICATION %I ADD TABLE ONLY %s %s', publication, target, columns);
+          IF has_stale_cache AND NOT was_first THEN
+            -- This changes nothing, but makes the slot read the publication again.
+            EXECUTE format('ALTER PUBLICATION %I SET (publish_via_partition_root = %s)', publication, pub.pubviaroot::text);
+          END IF;
+          -- If somebody else has taken out a table that was in use, the slot has skipped the events of
+          -- the transactions that were open then.
+          is_replacing := is_replacing OR NOT was_first AND taken_out -> outbox.name IS NULL AND EXISTS (
+            SELECT FROM pg_class WHERE oid = target AND (relkind = 'p' OR pg_relation_size(oid) > 0));
         END IF;
 
-        IF ids <> '{}' THEN
+        IF ids <> '{}' AND is_carried THEN
+          -- Sending these rows again would put them behind later events of their keys.
+          EXECUTE format('DELETE FROM %s WHERE id = ANY ($1) AND published_at < $2', target) USING ids, stayed_retained;
+          EXECUTE format('UPDATE %s SET published_at = NULL WHERE id = ANY ($1)', target) USING ids;
+        ELSIF ids <> '{}' THEN
           SELECT string_agg(quote_ident(attname), ', ') INTO columns FROM pg_attribute
           WHERE attrelid = target AND attnum > 0 AND NOT attisdropped AND attgenerated = '' AND attname <> 'published_at';
           EXECUTE format(
@@ -357,7 +400,11 @@ BEGIN
         ELSIF is_last THEN
           IF target <> ALL (listed) THEN
             RAISE NOTICE 'Added table % to publication %.', target, publication;
+            added := added || target;
             added_by := pg_current_xact_id()::xid;
+            added_since := coalesce(added_since, added_by);
+            as_added := as_added || ARRAY(
+              SELECT concat(pub.xmin, '/', oid) FROM pg_publication_rel WHERE prpubid = pub.oid AND prrelid = target);
             has_changed := true;
             -- A writer that never keeps its rows, such as that of 0.8.0, has lost events until now.
             extends_gap := is_replacing;
@@ -428,6 +475,19 @@ BEGIN
     IF has_rows THEN
       RAISE WARNING 'New rows have stayed in table %, although slot % carries them.', outbox.name, slot
         USING HINT = 'Run the repair again. If that does not help, the writer expects another slot or publication; see its log.';
+    END IF;
+  END LOOP;
+  FOR target IN
+    SELECT attrelid FROM pg_attribute JOIN pg_class ON oid = attrelid
+    WHERE attname IN ('aggregate_type', 'aggregate_id', 'event_type', 'payload', 'headers', 'published_at')
+      AND relkind IN ('r', 'p') AND NOT relispartition AND oid NOT IN (SELECT prrelid FROM pg_publication_rel)
+      AND has_schema_privilege(relnamespace, 'USAGE') AND has_table_privilege(oid, 'SELECT') AND NOT row_security_active(oid)
+    GROUP BY 1 HAVING count(*) = 6
+  LOOP
+    EXECUTE format('SELECT EXISTS (SELECT FROM %s WHERE published_at >= %L)', target, stayed) INTO has_rows;
+    IF has_rows THEN
+      RAISE WARNING 'Rows have also stayed in table %, which no publication lists.', target
+        USING HINT = format('If it belongs to this publication, run the repair again after SET outbox.table_name = %L.', target);
     END IF;
   END LOOP;
   IF slot <> publication THEN

@@ -170,7 +170,7 @@ final class OneTableWrites implements PostgresWrites {
     if (now - due >= 0 && nextWarning.compareAndSet(due, now + NANOS_BETWEEN_WARNINGS)) {
       LOG.log(
           Level.WARNING,
-          "Events stay in table %s until the setup is repaired, because %s. The writer expects %s. This is logged at most once a minute. [Hint: run %s, which also sends these events; if the connector uses other names, give them to oneTable(slot, publication). See docs/guides/one-table.md#rows-that-stay]"
+          "Events stay in table %s until the setup is repaired, because %s. The writer expects %s. This is logged at most once a minute. [Hint: run %s with this table in the setting outbox.table_name, which also sends these events; if the connector uses other names, give them to oneTable(slot, publication). See docs/guides/one-table.md#rows-that-stay]"
               .formatted(table.quoted(), state.reason(), slots.expected(), OneTable.REPAIR));
     }
   }

@@ -3,12 +3,14 @@ package org.outboxconnect.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.outboxconnect.client.TestEvents.anEvent;
 
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,19 +36,25 @@ import org.outboxconnect.client.DecodedChange.DecodedEvent;
 import org.outboxconnect.contract.internal.postgresql.GapNotes;
 import org.outboxconnect.contract.internal.postgresql.OneTable;
 import org.outboxconnect.stack.postgres.PostgresServer;
+import org.outboxconnect.stack.postgres.PostgresServerBuilder;
 import org.outboxconnect.stack.process.WorkFolder;
+import org.outboxconnect.testing.RequiredTool;
 
-/** The packaged repair of the one-table setup, run by an owner that is no superuser. */
+/**
+ * The packaged repair of the one-table setup, run by an owner that is no superuser. On PostgreSQL
+ * 17.4, a slot can keep an outdated view of a publication.
+ */
+@RequiredTool("postgres-17.4")
 @Tag("extended")
 @ParameterizedClass
-@ValueSource(ints = {14, 18})
+@ValueSource(strings = {"14", "17.4", "18"})
 class OneTableRepairIT {
 
   private static final String DROP_SLOT = "SELECT pg_drop_replication_slot('outbox')";
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private static final WorkFolder FOLDER = WorkFolder.create();
-  private static final Map<Integer, PostgresServer> SERVERS = new HashMap<>();
+  private static final Map<String, PostgresServer> SERVERS = new HashMap<>();
   private static final AtomicInteger DATABASES = new AtomicInteger();
 
   @RegisterExtension final CapturedLog log = new CapturedLog();
@@ -56,12 +64,17 @@ class OneTableRepairIT {
   private final String database = "shop_" + DATABASES.incrementAndGet();
   private final PostgresServer server;
 
-  OneTableRepairIT(int major) {
-    server = SERVERS.computeIfAbsent(major, OneTableRepairIT::start);
+  OneTableRepairIT(String version) {
+    server = SERVERS.computeIfAbsent(version, OneTableRepairIT::start);
   }
 
-  private static PostgresServer start(int major) {
-    PostgresServer server = PostgresServer.builder().major(major).start(FOLDER);
+  private static PostgresServer start(String version) {
+    PostgresServerBuilder builder = PostgresServer.builder().setting("autovacuum_naptime", "1s");
+    PostgresServer server =
+        (version.contains(".")
+                ? builder.installed(version)
+                : builder.major(Integer.parseInt(version)))
+            .start(FOLDER);
     try (Connection superuser = server.connect()) {
       TestDatabase.execute(
           superuser,
@@ -142,8 +155,7 @@ class OneTableRepairIT {
       writers.assertCommitted(mayRepeat ? relayed().stream().distinct().toList() : relayed());
     }
     assertThat(one("SELECT count(*) FROM outbox")).isEqualTo("0");
-    boolean isUndecodable = fault.startsWith("DROP PUBLICATION") && server.major() < 18;
-    assertThat(hasGap()).isEqualTo(fault.equals(DROP_SLOT) || isUndecodable);
+    assertThat(hasGap()).isTrue();
   }
 
   @Test
@@ -169,7 +181,140 @@ class OneTableRepairIT {
     write(writer, 2, 3);
 
     assertThat(relayedTypes()).isEqualTo(numbers(3));
+  }
+
+  @Test
+  void should_note_a_gap_if_the_table_left_the_publication_during_a_write() throws Exception {
+    repair();
+    try (Connection open = connect("my_service")) {
+      open.setAutoCommit(false);
+      writer.append(open, anEvent().eventType("0").build());
+      run("ALTER PUBLICATION outbox DROP TABLE outbox");
+      write(writer, 1, 2);
+      open.commit();
+    }
+
+    repair();
+
+    assertThat(relayedTypes()).as("PostgreSQL skips the open transaction").containsExactly("1");
+    assertThat(hasGap()).isTrue();
+  }
+
+  @Test
+  void should_note_no_gap_for_a_new_table_and_name_one_whose_rows_have_stayed() throws Exception {
+    repair();
+    run(
+        "CREATE TABLE second (LIKE outbox INCLUDING ALL)",
+        "SET outbox.table_name = 'second'",
+        OneTableDatabase.file("repair.sql"));
     assertThat(hasGap()).isFalse();
+    run(
+        "DROP TABLE second",
+        "CREATE TABLE second (LIKE outbox INCLUDING ALL)",
+        "GRANT ALL ON second TO my_service");
+    write(OutboxWriter.builder().oneTable().table("second").build(), 0, 1);
+
+    try (Connection owner = connect("owner");
+        Statement statement = owner.createStatement()) {
+      statement.execute(OneTableDatabase.file("repair.sql"));
+      assertThat((Throwable) statement.getWarnings())
+          .hasMessageContaining("also stayed in table second");
+    }
+  }
+
+  @Test
+  void should_restore_inserts_beside_an_older_transaction_on_another_table() throws Exception {
+    repair();
+    run("CREATE TABLE orders (id int)", "ALTER PUBLICATION outbox SET (publish = 'truncate')");
+    write(writer, 0, 1);
+    try (Connection turn = connect("owner");
+        Connection older = connect("owner")) {
+      older.setAutoCommit(false);
+      TestDatabase.execute(older, "INSERT INTO orders VALUES (1)");
+      // The repair takes this lock for each step, so the older transaction commits between two.
+      String lock = "(hashtextextended('Outbox Connect: publication outbox', 0))";
+      turn.setAutoCommit(false);
+      TestDatabase.execute(turn, "LOCK outbox IN ROW EXCLUSIVE MODE");
+      Future<?> repair = startRepair();
+      await()
+          .atMost(PATIENCE)
+          .until(() -> !all("SELECT 1 FROM pg_locks WHERE NOT granted").isEmpty());
+      Future<?> between =
+          threads.submit(
+              () -> {
+                try (Connection waiting = connect("owner")) {
+                  do {
+                    TestDatabase.execute(
+                        waiting, "SELECT pg_advisory_unlock_all(), pg_advisory_lock" + lock);
+                  } while (!"t".equals(one("SELECT pubinsert FROM pg_publication")));
+                  older.commit();
+                }
+                return null;
+              });
+      turn.commit();
+      between.get();
+      repair.get();
+    }
+    write(writer, 1, 2);
+
+    assertThat(relayedTypes()).isEqualTo(numbers(2));
+  }
+
+  @Test
+  void should_send_the_rows_of_a_table_that_was_added_by_hand_during_a_write() throws Exception {
+    repair();
+    run("ALTER PUBLICATION outbox DROP TABLE outbox");
+    try (Connection open = connect("my_service")) {
+      open.setAutoCommit(false);
+      writer.append(open, anEvent().eventType("0").build());
+      run("ALTER PUBLICATION outbox ADD TABLE outbox");
+      open.commit();
+    }
+
+    repair();
+    write(writer, 1, 2);
+
+    assertThat(relayedTypes()).isEqualTo(numbers(2));
+  }
+
+  @Test
+  void should_not_repeat_a_row_that_an_older_snapshot_kept_although_it_was_carried()
+      throws Exception {
+    assumeTrue(server.major() != 17, "on 17.4, the repair cannot prove that the row was carried");
+    repair();
+    run("ALTER PUBLICATION outbox DROP TABLE outbox");
+    try (Connection older = connect("owner")) {
+      older.setAutoCommit(false);
+      older.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
+      TestDatabase.execute(older, "SELECT FROM pg_publication_rel");
+      Future<?> repair = startRepair();
+      await().atMost(PATIENCE).until(() -> !all("SELECT 1 FROM pg_publication_rel").isEmpty());
+      writer.append(older, anEvent().eventType("0").build());
+      assertThat(TestDatabase.query(older, "SELECT id FROM outbox")).hasSize(1);
+      older.commit();
+      write(writer, 1, 2);
+      repair.get();
+    }
+
+    assertThat(relayedTypes()).containsExactly("0", "0", "1");
+    assertThat(stayed()).isZero();
+  }
+
+  @Test
+  void should_get_past_a_slow_autovacuum() throws Exception {
+    run(
+        "ALTER TABLE outbox SET (autovacuum_vacuum_cost_delay = 100, autovacuum_vacuum_cost_limit = 1)");
+    write(writer, 0, 20_000);
+    await()
+        .atMost(PATIENCE)
+        .until(
+            () ->
+                !all("SELECT 1 FROM pg_locks WHERE relation = 'outbox'::regclass AND mode = 'ShareUpdateExclusiveLock'")
+                    .isEmpty());
+
+    repair();
+
+    assertThat(stayed()).isZero();
   }
 
   @Test
