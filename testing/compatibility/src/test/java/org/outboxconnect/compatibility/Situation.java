@@ -48,8 +48,10 @@ final class Situation {
     return new Situation(name, Scene::installCdc);
   }
 
+  /** The monitor now counts the rows that stay in this table, so that probe has a result. */
   static Situation oneTable(String name) {
-    return new Situation("one table, " + name, Scene::installOneTable);
+    return new Situation("one table, " + name, Scene::installOneTable)
+        .noLonger("monitor.servers[].look.probes[waiting_rows].unknown");
   }
 
   static Situation sqlite(String name) {
