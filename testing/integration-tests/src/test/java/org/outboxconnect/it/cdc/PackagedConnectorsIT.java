@@ -83,8 +83,8 @@ class PackagedConnectorsIT {
       "outbox-cdc-high-throughput.json, outbox_write, Many",
       "outbox-cdc-wal-message.json, outbox_emit, Emitted",
       "outbox-cdc-wal-message.json, outbox_write, Kept",
-      "outbox-cdc-partitioned.json, outbox_daily_append, Daily",
-      "outbox-cdc-partitioned.json, outbox_write, BesideDaily",
+      "outbox-cdc.json, outbox_daily_append, Daily",
+      "outbox-cdc.json, outbox_write, BesideDaily",
       "outbox-debezium.json, outbox_daily_append, Debezium"
     })
     void should_deliver_order_and_bytes_when_it_is_posted(

@@ -47,7 +47,7 @@ class PartitionedPathIT {
       SchemaScripts.ADMIN.apply(owner);
       run(owner, MARK); // events from here on are marked
       PIPELINE.create(
-          CdcPipeline.confirmingOften(PIPELINE.packagedConnector("outbox-cdc-partitioned.json")));
+          CdcPipeline.confirmingOften(PIPELINE.packagedConnector()));
 
       append("{\"day\": \"today\"}");
       run(owner, EVENT_OF_AN_OLD_DAY);
