@@ -162,8 +162,11 @@ final class StoreUpgrade {
     released.write(store, held.subList(2, 3));
     outbox.parked().release(List.of(held.get(0).id().toString()));
 
-    if (store.client() instanceof Firestore firestore && release == Release.V0_3_0) {
-      assertFenced(outbox, firestore, held);
+    if (store.client() instanceof Firestore && release == Release.V0_3_0) {
+      // That relay cannot see held events on Firestore.
+      try (AutoCloseable successor = startCurrentRelay(Map.of())) {
+        assertInOrder(held);
+      }
     } else {
       try (AutoCloseable relay =
           released.relay(store.url(), Servers.kafka(), "released", settings(Map.of()))) {
@@ -219,28 +222,6 @@ final class StoreUpgrade {
     List<UUID> ids = new ArrayList<>(released.produce(store, RECORDS));
     ids.addAll(current.produce(store, RECORDS));
     return ids;
-  }
-
-  /** On Firestore, the relay of 0.3.0 cannot see held events, and must not take their bucket. */
-  private void assertFenced(OutboxAdmin outbox, Firestore firestore, List<Event> held)
-      throws Exception {
-    try (ChildProcess relay = startReleasedRelay(Map.of())) {
-      await()
-          .atMost(UpgradeIT.TIMEOUT)
-          .untilAsserted(
-              () ->
-                  assertThat(outbox.status().instances())
-                      .containsExactly(new OutboxAdmin.Instance("released", 63)));
-      assertThat(topics.undelivered(held)).isEqualTo(held);
-      relay.kill();
-    }
-    try (AutoCloseable successor = startCurrentRelay(Map.of())) {
-      assertInOrder(held);
-      var state = firestore.document("outbox_state/state");
-      await("the fence to be removed")
-          .atMost(UpgradeIT.TIMEOUT)
-          .until(() -> !state.get().get().getString("text").contains("held-events"));
-    }
   }
 
   private AutoCloseable startCurrentRelay(Map<String, String> more) {

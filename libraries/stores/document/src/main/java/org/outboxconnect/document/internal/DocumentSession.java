@@ -41,7 +41,6 @@ final class DocumentSession implements StoreSession {
   private final Map<String, Instant> firstParked = new HashMap<>();
   private final Renewal renewal;
   private final Retention retention;
-  private final Fence fence;
   private final Inspection inspection;
   private @Nullable ParkedView parked;
   private List<Item> parkedItems = List.of();
@@ -61,7 +60,6 @@ final class DocumentSession implements StoreSession {
             store.settings.sessionTimeout(),
             System::nanoTime);
     this.feed = new Feed(outbox);
-    this.fence = new Fence(outbox, lease);
     this.inspection = new Inspection(outbox, lease);
     this.retention = new Retention(outbox, store.address);
     this.reader = new EventReader(outbox, store.settings, feed, database.isMetered());
@@ -133,11 +131,7 @@ final class DocumentSession implements StoreSession {
             // other relays have parked.
             return Optional.empty();
           }
-          Batch batch = reader.read(query);
-          if (query.waiting().isEmpty() && query.suspendedTypes().isEmpty()) {
-            fence.lower(query.buckets());
-          }
-          return Optional.of(batch);
+          return Optional.of(reader.read(query));
         });
   }
 
@@ -148,7 +142,7 @@ final class DocumentSession implements StoreSession {
     if (!items.isEmpty()) {
       call(
           () -> {
-            fence.hold(items);
+            outbox.hold(items);
             return items;
           });
     }

@@ -82,27 +82,8 @@ public interface EventCollection extends Definition {
   /**
    * Marks those of the items that are still unpublished as held, so that normal polls do not read
    * them. An implementation may leave any of the items unchanged.
-   *
-   * @param stateVersion the version that the caller expects the {@link SharedState} to have (see
-   *     {@link #state}). If {@link #hidesHeld} is true and the stored version differs, this method
-   *     marks no item
    */
-  void hold(List<Item> items, long stateVersion);
-
-  /** The held events of these buckets. Called only if the store {@link #hidesHeld}. */
-  default Cursor held(Set<Integer> buckets) {
-    return () -> null;
-  }
-
-  /**
-   * Whether held events are invisible to relays that run an earlier release of Outbox Connect. A
-   * relay that cannot see a held event would send the later events of the same aggregate ahead of
-   * it. So if this method returns true, a {@link Fence} must keep those relays away from the
-   * buckets that have held events.
-   */
-  default boolean hidesHeld() {
-    return false;
-  }
+  void hold(List<Item> items);
 
   /**
    * Checks that the relay has the privileges to mark events as published, without changing any

@@ -31,6 +31,12 @@ import org.outboxconnect.relay.store.StoreSession;
  */
 final class Lease {
 
+  /**
+   * A member that releases up to 0.8.0 have stored. It stands for no relay, and would own its
+   * buckets for ten years.
+   */
+  private static final String STORED_FENCE = "held-events";
+
   private record Sighting(long renewals, long sinceNanos) {}
 
   final String id;
@@ -42,7 +48,6 @@ final class Lease {
   private volatile StoreSession.Share share = new StoreSession.Share(0, 1);
   private volatile boolean hasExpired;
   private volatile boolean isBalanced;
-  private volatile Set<Integer> fenced = Set.of();
 
   Lease(String id, EventCollection outbox, Duration timeout, LongSupplier nanoTime) {
     this.id = id;
@@ -85,11 +90,10 @@ final class Lease {
                   .removeIf(
                       other ->
                           !other.getKey().equals(id) && isSilent(other.getKey(), other.getValue()));
+              state.members.remove(STORED_FENCE);
               others.keySet().retainAll(state.members.keySet());
               change.accept(state, own);
             });
-    SharedState.Member fence = stored.members.get(Fence.MEMBER);
-    fenced = fence == null ? Set.of() : Set.copyOf(fence.buckets);
     List<String> balanced =
         stored.members.entrySet().stream()
             .filter(member -> member.getValue().isBalanced)
@@ -162,9 +166,7 @@ final class Lease {
         update(
             (state, own) -> {
               Set<Integer> free = new HashSet<>(wanted);
-              state.members.forEach(
-                  (session, member) ->
-                      free.removeAll(session.equals(Fence.MEMBER) ? Set.of() : member.buckets));
+              state.members.values().forEach(member -> free.removeAll(member.buckets));
               own.buckets.addAll(free);
             });
     Set<Integer> owned = new HashSet<>(requireNonNull(stored.members.get(id)).buckets);
@@ -205,17 +207,6 @@ final class Lease {
 
   void end() {
     SharedState.update(outbox, state -> state.members.remove(id));
-  }
-
-  /**
-   * Returns the buckets that the {@link Fence} owned at the last {@link #update}. The fence is a
-   * member that stands for no real relay. It owns the buckets that contain held events, such as
-   * events that wait behind a parked event. A relay of an earlier release may not see held events,
-   * and would send later events ahead of them. The fence keeps such a relay from taking those
-   * buckets.
-   */
-  Set<Integer> fenced() {
-    return fenced;
   }
 
   boolean hasExpired() {

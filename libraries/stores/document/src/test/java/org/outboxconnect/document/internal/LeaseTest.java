@@ -54,6 +54,16 @@ class LeaseTest {
     return lease;
   }
 
+  @Test
+  void should_take_the_buckets_of_a_stored_fence() {
+    SharedState.Member fence = new SharedState.Member("held-events", TimeUnit.DAYS.toMillis(3_650));
+    fence.buckets.add(7);
+    SharedState.update(outbox, state -> state.members.put("held-events", fence));
+
+    assertThat(join("relay", 0).acquire(StoredForm.ALL_BUCKETS)).hasSize(64);
+    assertThat(SharedState.read(outbox).members).containsOnlyKeys("relay");
+  }
+
   @ParameterizedTest
   @ValueSource(longs = {-60, 0, 60})
   void should_replace_a_paused_owner_after_its_timeout_whatever_the_clocks_say(long offset) {

@@ -92,7 +92,7 @@ final class DynamoDbEvents extends DynamoDbState {
   }
 
   @Override
-  public void hold(List<Item> items, long stateVersion) {
+  public void hold(List<Item> items) {
     Parallel.map(
         items,
         item ->

@@ -91,11 +91,6 @@ final class FirestoreEvents extends FirestoreState {
   }
 
   @Override
-  public Cursor held(Set<Integer> buckets) {
-    return inTurns(inGroups(buckets, List.of(HELD)), 1);
-  }
-
-  @Override
   public Optional<Item> oldest(Predicate<Item> matches) {
     return inGroups(StoredForm.ALL_BUCKETS, List.of(0, HELD))
         .flatMap(
@@ -137,11 +132,6 @@ final class FirestoreEvents extends FirestoreState {
             .toList();
   }
 
-  @Override
-  public boolean hidesHeld() {
-    return true;
-  }
-
   /**
    * Marks unpublished events as held, by moving each to its bucket's lane for held events. Each
    * update succeeds only if the document is unchanged since this method read it. Without that
@@ -149,7 +139,7 @@ final class FirestoreEvents extends FirestoreState {
    * so make the event unpublished again.
    */
   @Override
-  public void hold(List<Item> items, long stateVersion) {
+  public void hold(List<Item> items) {
     Calls.inParts(
         items,
         chunk -> {
@@ -164,7 +154,7 @@ final class FirestoreEvents extends FirestoreState {
                   Precondition.updatedAt(requireNonNull(document.getUpdateTime())));
             }
           }
-          commitIfState(batch, stateVersion, Map.of(VERSION, stateVersion));
+          commitUnlessChanged(batch);
         });
   }
 

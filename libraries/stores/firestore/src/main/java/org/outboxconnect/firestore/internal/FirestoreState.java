@@ -106,12 +106,17 @@ abstract class FirestoreState extends FirestoreCollections implements EventColle
    * a transaction. A transaction would lock the marker document, and a relay that hung during the
    * transaction would keep that lock.
    */
-  final boolean commitIfState(WriteBatch batch, long version, Map<String, Object> change) {
+  private boolean commitIfState(WriteBatch batch, long version, Map<String, Object> change) {
     DocumentSnapshot current = store.await(marker.get());
     if (versioned(current).filter(state -> state.version() == version).isEmpty()) {
       return false;
     }
     batch.update(marker, change, Precondition.updatedAt(requireNonNull(current.getUpdateTime())));
+    return commitUnlessChanged(batch);
+  }
+
+  /** Commits the batch, and returns false if a precondition of one of its writes has failed. */
+  final boolean commitUnlessChanged(WriteBatch batch) {
     try {
       store.await(batch.commit());
       return true;

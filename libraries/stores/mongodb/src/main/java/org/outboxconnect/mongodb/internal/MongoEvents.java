@@ -206,7 +206,7 @@ public final class MongoEvents extends MongoState {
   }
 
   @Override
-  public void hold(List<Item> items, long stateVersion) {
+  public void hold(List<Item> items) {
     events.updateMany(
         and(withKeys(items.stream().map(Item::key)), IS_PENDING),
         Updates.set(StoredForm.HELD, true),
@@ -215,7 +215,7 @@ public final class MongoEvents extends MongoState {
 
   @Override
   public void rehearse() {
-    hold(List.of(), 0);
+    hold(List.of());
   }
 
   @Override
