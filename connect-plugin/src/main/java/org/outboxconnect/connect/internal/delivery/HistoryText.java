@@ -20,13 +20,7 @@ import org.outboxconnect.connect.internal.delivery.policy.Suspects;
  * request, and sends the request to its connector. The connector passes the request on to the
  * restarted task, which reads the history from it.
  *
- * <p>During an upgrade, a connector and its tasks can be of different releases. The history must
- * therefore pass through an older connector, and must not confuse an older task. This class stores
- * the history in the request's field {@code topics}, because older connectors pass that field on
- * unchanged. It always sets the request's field {@code reason} to {@code METRICS} or {@code
- * NEW_PRODUCER}, because older tasks then ignore {@code topics}.
- *
- * <p>The field {@code topics} is a comma-separated list. It begins with the word {@code history}
+ * <p>The history is stored in the request's field {@code topics}, as a comma-separated list. It begins with the word {@code history}
  * and the number of tasks in a row that have failed. Each further item has one of three forms:
  *
  * <ul>
@@ -48,12 +42,6 @@ final class HistoryText {
   private static final Pattern NOTE =
       Pattern.compile(
           "(STALLED|UNWRITABLE|MISPREDICTED|MISSING|BLOCKING|REFUSING)-(\\d{1,18})-(\\d{1,4})-(.+)");
-
-  /**
-   * Matches the suspects in the format of release 0.6.0: the number of failures, a diagnosis, and a
-   * pair of hashes for each suspect's topic and event ID.
-   */
-  private static final Pattern RELEASED_SUSPECTS = Pattern.compile("\\d{1,2},[A-Z]+(,\\w+,\\w+)*");
 
   /**
    * The age of a request at which {@link #read} starts to ignore the request's suspects and its
@@ -111,8 +99,6 @@ final class HistoryText {
     if (start.lookingAt()) {
       parts.failures = Integer.parseInt(start.group(1));
       request.topicList().forEach(parts::addItem);
-    } else {
-      parts.addReleased(request);
     }
     boolean isRecent = nowMillis - request.atMillis() < SUSPECT_MILLIS;
     return new History(
@@ -145,36 +131,6 @@ final class HistoryText {
                 Fault.valueOf(note.group(1)),
                 Long.parseLong(note.group(2)),
                 Integer.parseInt(note.group(3))));
-      }
-    }
-
-    /**
-     * Reads a request of release 0.6.0 or earlier. Such a request describes only the failure that
-     * has caused it, and carries no history of earlier failures.
-     */
-    void addReleased(RestartRequest request) {
-      switch (request.reason()) {
-        case STALLED -> addNotes(request, Fault.STALLED);
-        case MISSING_TOPIC -> addNotes(request, Fault.MISSING);
-        case REFUSED -> addNotes(request, Fault.REFUSING);
-        case FAILED -> addReleasedSuspects(request);
-        case NEW_PRODUCER, METRICS -> {}
-      }
-    }
-
-    private void addNotes(RestartRequest request, Fault fault) {
-      request
-          .topicList()
-          .forEach(topic -> notes.put(topic, new Note(fault, request.atMillis(), 0)));
-    }
-
-    private void addReleasedSuspects(RestartRequest request) {
-      if (RELEASED_SUSPECTS.matcher(request.topics()).matches()) {
-        List<String> items = request.topicList();
-        failures = Integer.parseInt(items.get(0));
-        for (int i = 2; i < items.size(); i += 2) {
-          suspects.put(items.get(i), items.get(i + 1));
-        }
       }
     }
   }

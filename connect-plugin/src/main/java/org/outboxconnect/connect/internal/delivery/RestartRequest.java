@@ -38,7 +38,7 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
    */
   private static final Pattern FORM =
       Pattern.compile(
-          "(NEW_PRODUCER|STALLED|MISSING_TOPIC|REFUSED|FAILED|METRICS) (\\d{1,18}) ([\\w.,-]*) ([\\w.,=-]*);");
+          "(NEW_PRODUCER|METRICS) (\\d{1,18}) ([\\w.,-]*) ([\\w.,=-]*);");
 
   /**
    * The item at the end of {@code topics} that marks a <i>standing</i> request. A standing request
@@ -49,17 +49,10 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
 
   private static final Pattern WINDOW = Pattern.compile("([\\w.-]+)=(\\d{1,9})");
 
-  /**
-   * Why a task asks for a restart. Tasks write only the first two reasons. The other reasons are
-   * only read, from the requests of release 0.6.0 and earlier.
-   */
+  /** Why a task asks for a restart. */
   enum Reason {
     NEW_PRODUCER,
-    METRICS,
-    STALLED,
-    MISSING_TOPIC,
-    REFUSED,
-    FAILED
+    METRICS
   }
 
   /** Parses a request. Returns {@link #NONE} for anything but the output of {@link #text}. */

@@ -58,26 +58,13 @@ class HistoryTextTest {
     assertThat(read(text).topics()).containsKey("t".repeat(240) + 199);
   }
 
-  @ParameterizedTest
-  @CsvSource({"STALLED, STALLED", "MISSING_TOPIC, MISSING", "REFUSED, REFUSING"})
-  void should_read_the_topic_of_a_released_request(String reason, Fault fault) {
-    History history = read(reason + " " + NOW + " orders t=4096,;");
-
-    assertThat(history.topics()).isEqualTo(Map.of("orders", new Note(fault, NOW, 0)));
-    assertThat(history.windows()).isEqualTo(Map.of("t", 4_096L));
-  }
-
   @Test
-  void should_read_the_suspects_of_a_released_request_while_it_is_recent() {
-    History history = read("FAILED " + NOW + " 2,OUTAGE,1f,all,2e,3d ;");
-
-    assertThat(history.suspects().byTopic()).isEqualTo(Map.of("1f", "all", "2e", "3d"));
-    assertThat(history.failures()).isEqualTo(2);
-    assertThat(read("FAILED 1 2,OUTAGE,1f,all ;").awaitsDelivery()).isFalse();
+  void should_start_without_a_history_if_a_worker_still_holds_an_older_form() {
+    assertThat(read("STALLED " + NOW + " orders t=4096,;")).isSameAs(History.NONE);
   }
 
   @Test
   void should_ignore_a_request_that_a_config_provider_would_resolve() {
-    assertThat(read("MISSING_TOPIC 1 ${env:NAME} ;")).isSameAs(History.NONE);
+    assertThat(read("NEW_PRODUCER 1 ${env:NAME} ;")).isSameAs(History.NONE);
   }
 }

@@ -31,7 +31,7 @@ class RestartChannelIT {
     StandingRestart restart =
         new StandingRestart(
             "any", Ticker.SYSTEM, restarts::incrementAndGet, tasks -> Optional.empty());
-    RestartRequest own = new RestartRequest(Reason.STALLED, 2, "t", Map.of("t", 4_096L));
+    RestartRequest own = new RestartRequest(Reason.NEW_PRODUCER, 2, "t", Map.of("t", 4_096L));
     try (WorkFolder folder = WorkFolder.create();
         PostgresServer postgres = PostgresServer.builder().start(folder);
         Connection admin = postgres.connect();
@@ -45,7 +45,7 @@ class RestartChannelIT {
       channel.listen(restart);
       Wait.require("the listener", TIMEOUT, () -> hasRun(statement, "LISTEN%"));
 
-      ofOtherRole.send(new RestartRequest(Reason.MISSING_TOPIC, 1, "t", Map.of()));
+      ofOtherRole.send(new RestartRequest(Reason.METRICS, 1, "t", Map.of()));
       Wait.require("the other request", TIMEOUT, () -> hasRun(statement, "%pg_notify%"));
       channel.send(own);
 

@@ -21,7 +21,7 @@ class StoreRestartsTest {
 
   @Test
   void should_keep_a_request_for_a_later_connector_until_two_tasks_have_answered() {
-    RestartRequest request = new RestartRequest(Reason.STALLED, 1, "t", Map.of());
+    RestartRequest request = new RestartRequest(Reason.NEW_PRODUCER, 1, "t", Map.of());
     AtomicInteger restarts = new AtomicInteger();
     StandingRestart restart =
         new StandingRestart(
