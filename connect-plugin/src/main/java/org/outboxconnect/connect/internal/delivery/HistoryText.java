@@ -20,8 +20,9 @@ import org.outboxconnect.connect.internal.delivery.policy.Suspects;
  * request, and sends the request to its connector. The connector passes the request on to the
  * restarted task, which reads the history from it.
  *
- * <p>The history is stored in the request's field {@code topics}, as a comma-separated list. It begins with the word {@code history}
- * and the number of tasks in a row that have failed. Each further item has one of three forms:
+ * <p>The history is stored in the request's field {@code topics}, as a comma-separated list. It
+ * begins with the word {@code history} and the number of tasks in a row that have failed. Each
+ * further item has one of three forms:
  *
  * <ul>
  *   <li>{@code diagnosed-EVENT} gives the hashed ID of an event that a task has run through a copy

@@ -37,8 +37,7 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
    * setting, in which Connect could take a dollar sign for a reference to a config provider.
    */
   private static final Pattern FORM =
-      Pattern.compile(
-          "(NEW_PRODUCER|METRICS) (\\d{1,18}) ([\\w.,-]*) ([\\w.,=-]*);");
+      Pattern.compile("(NEW_PRODUCER|METRICS) (\\d{1,18}) ([\\w.,-]*) ([\\w.,=-]*);");
 
   /**
    * The item at the end of {@code topics} that marks a <i>standing</i> request. A standing request

@@ -6,8 +6,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.connect.internal.delivery.policy.History;
 import org.outboxconnect.connect.internal.delivery.policy.History.Fault;
 import org.outboxconnect.connect.internal.delivery.policy.History.Note;

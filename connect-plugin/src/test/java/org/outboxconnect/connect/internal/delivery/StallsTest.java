@@ -267,7 +267,13 @@ class StallsTest implements Ticker, Surroundings.Timers {
   void should_restart_a_healthy_successor_once_if_it_has_lost_its_metrics() {
     metrics.clear();
     pass(100);
-    watch = after(new RestartRequest(Reason.NEW_PRODUCER, now, "history,0,STALLED-" + now + "-0-t", Map.of("t", 4_096L)));
+    watch =
+        after(
+            new RestartRequest(
+                Reason.NEW_PRODUCER,
+                now,
+                "history,0,STALLED-" + now + "-0-t",
+                Map.of("t", 4_096L)));
     pass(15);
     watch = after(requests.get(0));
     pass(100);

@@ -2,13 +2,11 @@ package org.outboxconnect.spring.consuming;
 
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.apache.kafka.common.serialization.Serializer;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.spring.InboxEventListener;
 import org.springframework.context.annotation.Bean;
-import org.springframework.kafka.annotation.KafkaListener;
 
 /** Every kind of listener for a topic with binary payloads and tombstones. */
 class Documents {
@@ -19,7 +17,6 @@ class Documents {
   record Scanned(byte pages) {}
 
   final List<String> calls = new CopyOnWriteArrayList<>();
-  final List<String> records = new CopyOnWriteArrayList<>();
 
   @Bean
   static Deserializer<Scanned> scans() {
@@ -41,15 +38,5 @@ class Documents {
     if (message.isTombstone()) {
       calls.add("tombstone");
     }
-  }
-
-  @KafkaListener(
-      topics = TOPIC,
-      groupId = "billing",
-      containerFactory = "inboxContainerFactory",
-      properties = "value.deserializer=org.apache.kafka.common.serialization.ByteArrayDeserializer")
-  void archive(ConsumerRecord<String, byte[]> event) {
-    records.add(
-        event.value() == null ? "null" : event.value().length + " from " + event.value()[0]);
   }
 }

@@ -121,15 +121,6 @@ class ExistingListeners implements Consumer<ConsumerRecord<String, String>> {
     }
   }
 
-  @KafkaListener(
-      topics = "long-keys",
-      groupId = "long-keys",
-      containerFactory = "inboxContainerFactory",
-      properties = "key.deserializer=org.apache.kafka.common.serialization.LongDeserializer")
-  public void onLongKey(ConsumerRecord<Long, String> record) {
-    store("long-keys", record.key() + " " + record.value());
-  }
-
   @KafkaListener(topics = "orders", groupId = "audit")
   static class Handlers implements Consumer<String> {
     private final JdbcTemplate jdbc;

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -86,7 +85,7 @@ class IdempotentIT {
 
   @BeforeAll
   static void start() {
-    topics = new Topics("orders", "payments", "readings", "acknowledged", "retried", "long-keys");
+    topics = new Topics("orders", "payments", "readings", "acknowledged", "retried");
     String servers = Servers.broker().bootstrapServers();
     producer =
         new KafkaProducer<>(
@@ -202,17 +201,6 @@ class IdempotentIT {
         .hasSize(2)
         .contains("fail-foreign from retried-again")
         .anyMatch(effect -> effect.startsWith("fail-twin"));
-  }
-
-  @Test
-  void should_pass_binary_and_missing_keys_through_the_inbox_container_factory() throws Exception {
-    for (byte[] key : new byte[][] {ByteBuffer.allocate(8).putLong(-42).array(), null}) {
-      var record = new ProducerRecord<>("long-keys", key, "value");
-      record.headers().add("eventId", UUID.randomUUID().toString().getBytes(UTF_8));
-      producer.send(record).get();
-    }
-
-    assertThat(effects("long-keys", "long-keys", 2)).containsExactly("-42 value", "null value");
   }
 
   private static ProducerRecord<byte[], String> record(

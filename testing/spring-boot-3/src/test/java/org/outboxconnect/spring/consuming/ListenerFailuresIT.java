@@ -32,9 +32,6 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.kafka.annotation.KafkaListener;
-import org.springframework.kafka.support.serializer.ErrorHandlingDeserializer;
-import org.springframework.messaging.handler.annotation.SendTo;
 import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.web.client.RestClient;
@@ -66,12 +63,6 @@ class ListenerFailuresIT {
         throw new SerializationException(new UncheckedIOException(new ConnectException()));
       }
       return new Text(value);
-    }
-  }
-
-  public static class Handled extends ErrorHandlingDeserializer<Text> {
-    public Handled() {
-      super(new Registered());
     }
   }
 
@@ -108,26 +99,14 @@ class ListenerFailuresIT {
         deadLetterOn = IllegalArgumentException.class)
     public void read(Text text) {}
 
-    @KafkaListener(
-        topics = "handled.events",
-        groupId = "handled",
-        containerFactory = "inboxContainerFactory",
-        properties =
-            "value.deserializer=org.outboxconnect.spring.consuming.ListenerFailuresIT$Handled")
-    public void readHandled(Text text) {}
-
-    @KafkaListener(
-        topics = "request.events",
-        groupId = "repliers",
-        containerFactory = "inboxContainerFactory")
-    @SendTo("reply.events")
+    @InboxEventListener(consumer = "keepers", topics = "request.events")
     @Transactional(noRollbackFor = IllegalStateException.class)
-    public String reply(String value) {
+    public void keep(byte[] payload) {
+      String value = new String(payload, StandardCharsets.UTF_8);
       jdbc.update("INSERT INTO checked_at_commit VALUES (?)", value);
       if (value.equals("kept")) {
         throw new IllegalStateException();
       }
-      return value;
     }
   }
 
@@ -151,9 +130,7 @@ class ListenerFailuresIT {
         });
     http.start();
     Servers.broker().createTopic("deposit.events", 2);
-    topics =
-        new Topics(
-            "call.events", "text.events", "handled.events", "request.events", "reply.events");
+    topics = new Topics("call.events", "text.events", "request.events");
     Servers.Database database = Servers.newDatabase();
     jdbc = new JdbcTemplate(database.dataSource());
     jdbc.execute("CREATE TABLE balance AS SELECT 0 AS amount");
@@ -211,27 +188,25 @@ class ListenerFailuresIT {
 
   @Test
   void should_wait_while_a_deserializer_cannot_connect() throws Exception {
-    for (var listener : Map.of("texts", "text.events", "handled", "handled.events").entrySet()) {
-      REGISTRY_FAILURES.set(3);
-      send(listener.getValue(), "valid", "valid");
-      send(listener.getValue(), "invalid", "invalid");
+    REGISTRY_FAILURES.set(3);
+    send("text.events", "valid", "valid");
+    send("text.events", "invalid", "invalid");
 
-      WAIT.until(() -> topics.committed(listener.getKey(), listener.getValue()) == 2);
-      assertThat(REGISTRY_FAILURES).hasValue(0);
-      assertThat(deadLetters(listener.getKey())).containsExactly("invalid");
-    }
+    WAIT.until(() -> topics.committed("texts", "text.events") == 2);
+    assertThat(REGISTRY_FAILURES).hasValue(0);
+    assertThat(deadLetters("texts")).containsExactly("invalid");
   }
 
   @Test
-  void should_reply_only_for_a_change_that_has_committed() throws Exception {
+  void should_follow_no_rollback_for_and_set_aside_only_the_event_whose_commit_fails()
+      throws Exception {
     send("request.events", "first", "same");
     send("request.events", "violates", "same");
     send("request.events", "throws", "kept");
     send("request.events", "last", "other");
 
-    WAIT.until(() -> topics.values("reply.events").contains("other"));
-    assertThat(topics.values("reply.events")).containsExactly("same", "other");
-    assertThat(deadLetters("repliers")).containsExactly("violates");
+    WAIT.until(() -> topics.committed("keepers", "request.events") == 4);
+    assertThat(deadLetters("keepers")).containsExactly("violates");
     assertThat(jdbc.queryForList("SELECT value FROM checked_at_commit", String.class))
         .containsExactlyInAnyOrder("same", "kept", "other");
   }

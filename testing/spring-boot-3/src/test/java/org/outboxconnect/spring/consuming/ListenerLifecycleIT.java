@@ -29,7 +29,6 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.util.ClassUtils;
@@ -92,9 +91,9 @@ class ListenerLifecycleIT {
   static class StockApplication {}
 
   static class OwnTransaction {
-    @KafkaListener(topics = "any", groupId = "any", containerFactory = "inboxContainerFactory")
+    @InboxEventListener(consumer = "any", topics = "any")
     @Transactional(propagation = Propagation.REQUIRES_NEW)
-    void on(String payload) {}
+    void on(InboxMessage message) {}
   }
 
   @Test
@@ -150,12 +149,12 @@ class ListenerLifecycleIT {
 
   @Test
   @SoakOnBoot3
-  void should_refuse_a_kafka_listener_that_leaves_the_inbox_transaction() {
+  void should_refuse_a_listener_that_leaves_the_inbox_transaction() {
     Map<String, Object> properties = Servers.newDatabase().properties();
     properties.put("logging.level.org.springframework.boot.SpringApplication", "off");
 
     assertThatThrownBy(() -> Servers.start(OwnTransaction.class, properties))
-        .hasStackTraceContaining("OwnTransaction.on] cannot use the inbox: it does not join");
+        .hasStackTraceContaining("does not join");
   }
 
   @Test

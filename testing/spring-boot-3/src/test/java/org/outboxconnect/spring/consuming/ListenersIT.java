@@ -137,14 +137,13 @@ class ListenersIT {
     }
 
     Documents documents = app.getBean(Documents.class);
-    WAIT.until(() -> documents.calls.size() >= 4 && documents.records.size() >= 3);
+    WAIT.until(() -> documents.calls.size() >= 4);
     assertThat(documents.calls)
         .containsExactlyInAnyOrder(
             "Scanned[pages=7]",
             "2 bytes of image/scan",
             "tombstone",
             "2000000 bytes of application/pdf");
-    assertThat(documents.records).containsExactly("2 from -1", "null", "2000000 from 0");
     assertThat(app.getBean(MemoryStore.class).size()).isOne();
   }
 

@@ -3,6 +3,7 @@ package org.outboxconnect.spring.consuming;
 import brave.handler.MutableSpan;
 import brave.handler.SpanHandler;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
@@ -18,8 +19,6 @@ import org.outboxconnect.spring.InboxEventListener;
 import org.outboxconnect.spring.Outbox;
 import org.springframework.context.annotation.Import;
 import org.springframework.kafka.annotation.KafkaListener;
-import org.springframework.kafka.support.Acknowledgment;
-import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -77,25 +76,14 @@ class ShippingApplication {
       cancellations.add(new Call(event, id, message));
     }
 
-    // sample: kafka-listener
-    @KafkaListener(
-        topics = "invoice.events",
-        groupId = "billing",
-        containerFactory = "inboxContainerFactory")
-    void bill(ConsumerRecord<String, String> event) throws IOException {
+    @InboxEventListener(consumer = "billing", topics = "invoice.events")
+    void bill(InboxMessage event) throws IOException {
       ship("billing", event.key());
     }
 
-    // sample: end
-
-    @KafkaListener(
-        topics = "refund.events",
-        groupId = "billing",
-        containerFactory = "inboxContainerFactory")
-    void refund(String payload, @Header("eventType") String type, Acknowledgment ack)
-        throws IOException {
-      ship("refunds", type + payload);
-      ack.acknowledge();
+    @InboxEventListener(consumer = "billing", topics = "refund.events")
+    void refund(byte[] payload, InboxMessage event) throws IOException {
+      ship("refunds", event.eventType() + new String(payload, StandardCharsets.UTF_8));
     }
 
     /** The control: Spring Kafka's defaults, without the inbox. */

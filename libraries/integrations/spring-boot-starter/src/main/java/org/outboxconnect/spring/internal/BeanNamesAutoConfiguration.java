@@ -44,7 +44,7 @@ public final class BeanNamesAutoConfiguration {
   private static final List<String> USUAL =
       List.of(
           """
-          inboxConsumerRegistry inboxContainerFactory inboxEventListeners inboxMetrics inboxPruning
+          inboxConsumerRegistry inboxEventListeners inboxMetrics inboxPruning
           inboxTracing inboxTransactionRunner mongoOutbox outbox outboxClientFactoryCustomizer
           outboxUnsafeListeners
           outboxCurrentTransaction outboxEventForwarder outboxHealthIndicator outboxHookCheck

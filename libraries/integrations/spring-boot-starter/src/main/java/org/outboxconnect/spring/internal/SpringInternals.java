@@ -33,7 +33,6 @@ public enum SpringInternals {
   TEMPLATE_ROUTES("kafka.core.RoutingKafkaTemplate", "factoryMatchers"),
   PRODUCER_SETTINGS("kafka.core.DefaultKafkaProducerFactory", "getProducerConfigs()"),
   CONSUMER_FACTORY("kafka.listener.AbstractMessageListenerContainer", "consumerFactory"),
-  REPLY_TEMPLATE("kafka.listener.adapter.MessagingMessageListenerAdapter", "replyTemplate"),
   BATCH_TO_RECORD(
       "kafka.listener.adapter.BatchMessagingMessageListenerAdapter", "batchToRecordAdapter"),
   FILTER("kafka.listener.adapter.AbstractFilteringMessageListener", "getRecordFilterStrategy()"),

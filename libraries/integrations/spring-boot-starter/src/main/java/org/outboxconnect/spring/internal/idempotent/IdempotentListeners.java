@@ -34,7 +34,6 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.kafka.annotation.KafkaHandler;
 import org.springframework.kafka.annotation.KafkaListenerAnnotationBeanPostProcessor;
 import org.springframework.kafka.annotation.KafkaListenerAnnotationBeanPostProcessor.AnnotationEnhancer;
-import org.springframework.kafka.annotation.RetryableTopic;
 import org.springframework.kafka.config.ContainerPostProcessor;
 import org.springframework.kafka.listener.AbstractMessageListenerContainer;
 import org.springframework.kafka.retrytopic.DestinationTopic;
@@ -117,13 +116,7 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
                                   each.method, KafkaHandler.class)))
               .toList();
     }
-    if ("inboxContainerFactory".equals(attributes.get("containerFactory"))
-        && (!methods.isEmpty()
-            || AnnotatedElementUtils.hasAnnotation(element, RetryableTopic.class))) {
-      throw new IllegalStateException(
-          "[%s] cannot use inboxContainerFactory, which has its own inbox and retries. [Hint: remove containerFactory, and annotate the method with @Idempotent and @Transactional]"
-              .formatted(element));
-    } else if (methods.isEmpty()) {
+    if (methods.isEmpty()) {
       return attributes;
     }
     requireDistinctIds(methods);

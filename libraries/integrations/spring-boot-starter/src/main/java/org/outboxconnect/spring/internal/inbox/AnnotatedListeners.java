@@ -37,7 +37,7 @@ final class AnnotatedListeners implements SmartInitializingSingleton, SmartLifec
    * The lifecycle phase in which the consumers start and stop. It is the phase that Spring Kafka's
    * containers use.
    */
-  static final int PHASE = DEFAULT_PHASE - 100;
+  private static final int PHASE = DEFAULT_PHASE - 100;
 
   private final ConfigurableApplicationContext context;
   private final ConsumerRegistry registry;

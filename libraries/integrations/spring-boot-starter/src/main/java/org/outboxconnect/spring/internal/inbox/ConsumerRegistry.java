@@ -35,11 +35,7 @@ import org.outboxconnect.spring.internal.UnsafeListeners;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.ApplicationContext;
 
-/**
- * Holds all inbox consumers that the starter manages, whether they were declared with
- * {@code @InboxEventListener} or with a {@code @KafkaListener} that uses {@code
- * inboxContainerFactory}.
- */
+/** Holds the inbox consumers that the application declares with {@code @InboxEventListener}. */
 final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
 
   private final ListenerProperties properties;
@@ -75,21 +71,12 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
   synchronized ManagedConsumer register(Subscription subscription, int concurrency) {
     requireSafe(subscription);
     contexts.prepare(subscription.dispatch());
-    List<Subscription> namesakes = named(subscription.name());
-    for (Subscription other : namesakes) {
-      if (other.topics().stream().anyMatch(subscription.topics()::contains)) {
-        throw new IllegalStateException(
-            "Two listeners read topics %s and %s as consumer [%s], so each would miss events. [Hint: give the @KafkaListener its own groupId]"
-                .formatted(other.topics(), subscription.topics(), subscription.name()));
-      }
-    }
-    int first = namesakes.size();
     ManagedConsumer consumer =
         new ManagedConsumer(
             subscription,
             () ->
                 IntStream.range(0, concurrency)
-                    .mapToObj(i -> thread(subscription, first + "-" + i))
+                    .mapToObj(i -> thread(subscription, "0-" + i))
                     .toList());
     consumers.add(consumer);
     return consumer;
@@ -97,7 +84,7 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
 
   /** Reports the ways in which a listener's writes could commit separately from its inbox row. */
   private void requireSafe(Subscription subscription) {
-    Dispatch dispatch = subscription.dispatch();
+    ListenerMethods dispatch = subscription.dispatch();
     List<String> problems =
         Stream.concat(
                 ReactiveWork.problem(application).stream(),
@@ -113,12 +100,12 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
   }
 
   private ConsumerThread thread(Subscription subscription, String client) {
-    InboxConsumer consumer = builder(subscription, client, subscription.dispatch()).build();
+    InboxConsumer consumer = builder(subscription, client).build();
     return new ConsumerThread(subscription, consumer, properties.createDeadLetterTopic());
   }
 
-  private InboxConsumer.Builder builder(
-      Subscription subscription, String client, Dispatch dispatch) {
+  private InboxConsumer.Builder builder(Subscription subscription, String client) {
+    ListenerMethods dispatch = subscription.dispatch();
     FailurePolicy policy =
         application.getBeanProvider(FailurePolicy.class).getIfAvailable(FailurePolicy::standard);
     MessageHandler flushing =
@@ -145,9 +132,7 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
             .onDeadLetter(this::publish)
             .filter(dispatch::handles)
             .handler(traced.orElse(flushing));
-    if (dispatch.allowsParallelKeys()) {
-      Optional.ofNullable(properties.parallelKeys()).ifPresent(builder::parallelKeys);
-    }
+    Optional.ofNullable(properties.parallelKeys()).ifPresent(builder::parallelKeys);
     Optional.ofNullable(properties.timeout()).ifPresent(builder::timeout);
     Optional.ofNullable(properties.redriveInterval()).ifPresent(builder::redriveEvery);
     Optional.ofNullable(contexts.of(dispatch)).ifPresent(builder::context);
@@ -178,7 +163,7 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
    * letters.
    */
   static FailureAction action(
-      Dispatch dispatch, FailurePolicy policy, InboxMessage message, Throwable failure) {
+      ListenerMethods dispatch, FailurePolicy policy, InboxMessage message, Throwable failure) {
     if (failure instanceof DeserializationFailure && failure.getCause() != null) {
       FailureAction standard = policy.decide(message, failure);
       return dispatch
@@ -271,8 +256,8 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
     return named(consumer).stream().flatMap(each -> each.topics().stream()).toList();
   }
 
-  private List<Subscription> named(String name) {
-    return subscriptions().stream().filter(each -> each.name().equals(name)).toList();
+  private Optional<Subscription> named(String name) {
+    return subscriptions().stream().filter(each -> each.name().equals(name)).findFirst();
   }
 
   @Override
@@ -288,14 +273,30 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
 
   @Override
   public RedriveResult redrive(String consumer) {
-    List<Subscription> namesakes = named(consumer);
-    if (namesakes.isEmpty()) {
-      throw new IllegalArgumentException(
-          "There is no inbox consumer [%s]. [Hint: use one of %s]"
-              .formatted(
-                  consumer, subscriptions().stream().map(Subscription::name).distinct().toList()));
+    Subscription subscription =
+        named(consumer)
+            .orElseThrow(
+                () ->
+                    new IllegalArgumentException(
+                        "There is no inbox consumer [%s]. [Hint: use one of %s]"
+                            .formatted(
+                                consumer,
+                                subscriptions().stream().map(Subscription::name).toList())));
+    return DeadLetters.redrive(
+        builder(subscription, "redrive").filter(letter -> isRedriven(subscription, letter)));
+  }
+
+  /**
+   * Whether a listener accepts a dead letter. It throws if the consumer no longer reads the
+   * letter's topic, because the redrive would otherwise skip an event that was never applied.
+   */
+  private static boolean isRedriven(Subscription subscription, InboxMessage letter) {
+    if (!subscription.topics().contains(letter.topic())) {
+      throw new IllegalStateException(
+          "Consumer [%s] no longer reads topic [%s]"
+              .formatted(subscription.name(), letter.topic()));
     }
-    return DeadLetters.redrive(builder(namesakes.get(0), "redrive", new ByTopic(namesakes)));
+    return subscription.dispatch().handles(letter);
   }
 
   /** Creates the metrics of a consumer. The bean exists if Micrometer is on the class path. */

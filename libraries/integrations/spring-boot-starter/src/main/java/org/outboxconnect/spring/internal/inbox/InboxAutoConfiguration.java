@@ -25,7 +25,6 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.kafka.config.KafkaListenerContainerFactory;
 
 /**
  * Configures the starter's beans that consume events through the inbox. These beans open no
@@ -121,17 +120,6 @@ public class InboxAutoConfiguration {
     ConsumerRegistry.Tracing inboxTracing(
         ObjectProvider<Tracer> tracers, ObjectProvider<Propagator> propagators) {
       return new ConsumerSpans(tracers, propagators);
-    }
-  }
-
-  @Configuration(proxyBeanMethods = false)
-  @ConditionalOnClass(KafkaListenerContainerFactory.class)
-  static class WithSpringKafka {
-
-    @Bean
-    InboxContainerFactory inboxContainerFactory(
-        BeanFactory beans, ConsumerRegistry registry, ListenerProperties properties) {
-      return new InboxContainerFactory(beans, registry, properties.autoStartup());
     }
   }
 }

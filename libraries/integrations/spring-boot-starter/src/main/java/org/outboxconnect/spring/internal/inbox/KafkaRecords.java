@@ -89,7 +89,7 @@ public final class KafkaRecords {
         throw new DeserializationFailure(
             "Cannot deserialize event [%s]".formatted(message.id()),
             SerializationUtils.getExceptionFromHeader(
-                record, header, new LogAccessor(KafkaListenerHandler.class)));
+                record, header, new LogAccessor(KafkaRecords.class)));
       }
     }
   }

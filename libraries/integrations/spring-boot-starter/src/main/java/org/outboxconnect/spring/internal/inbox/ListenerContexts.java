@@ -38,7 +38,7 @@ final class ListenerContexts {
    * If a manager uses a database other than the application's primary database, this method also
    * installs an inbox in that database.
    */
-  synchronized void prepare(Dispatch dispatch) {
+  synchronized void prepare(ListenerMethods dispatch) {
     if (prepared.add(transactions.dataSource(""))) {
       transactions.observeTransactionalBeans();
       warnIfRouting(transactions.dataSource(""));
@@ -69,7 +69,7 @@ final class ListenerContexts {
    * poll in one transaction. With any context, even one that does nothing, the consumer would need
    * a transaction for each record.
    */
-  @Nullable MessageContext of(Dispatch dispatch) {
+  @Nullable MessageContext of(ListenerMethods dispatch) {
     List<MessageContext> contexts =
         new ArrayList<>(beans.getBeanProvider(MessageContext.class).orderedStream().toList());
     if (!dispatch.transactions().stream()

@@ -10,9 +10,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.outboxconnect.client.consumer.FailureAction;
 import org.outboxconnect.client.consumer.InboxMessage;
+import org.outboxconnect.client.consumer.MessageHandler;
 
 /** The {@code InboxEventListener} methods of one consumer. */
-record ListenerMethods(List<ListenerMethod> methods) implements Dispatch {
+record ListenerMethods(List<ListenerMethod> methods) implements MessageHandler {
 
   /**
    * Checks the listener methods against each other. Methods that receive the same message must
@@ -44,36 +45,34 @@ record ListenerMethods(List<ListenerMethod> methods) implements Dispatch {
     }
   }
 
-  @Override
-  public boolean handles(InboxMessage message) {
+  /** Whether any listener accepts the message. If none does, the message needs no inbox row. */
+  boolean handles(InboxMessage message) {
     return taking(message).findAny().isPresent();
   }
 
-  @Override
-  public boolean allowsParallelKeys() {
-    return true;
-  }
-
-  @Override
-  public boolean isStrict() {
+  /** Whether {@code outbox.strict} applies to any of the listeners. */
+  boolean isStrict() {
     return methods.stream().anyMatch(ListenerMethod::isStrict);
   }
 
-  @Override
-  public Set<ListenerTransaction> transactions() {
+  /** Returns the transaction attributes that the listeners request with {@code @Transactional}. */
+  Set<ListenerTransaction> transactions() {
     return methods.stream().map(ListenerMethod::transaction).collect(Collectors.toSet());
   }
 
-  @Override
-  public ListenerTransaction transaction(InboxMessage message) {
+  /** Returns the attributes of the transaction in which this message is applied. */
+  ListenerTransaction transaction(InboxMessage message) {
     return taking(message)
         .map(ListenerMethod::transaction)
         .min(Comparator.comparing(ListenerTransaction::isDeclared))
         .orElse(ListenerTransaction.UNDECLARED);
   }
 
-  @Override
-  public Optional<FailureAction> action(InboxMessage message, Throwable failure) {
+  /**
+   * Returns the action, such as retrying or dead-lettering, that a listener's annotation specifies
+   * for this exception. The result is empty if no annotation names the exception.
+   */
+  Optional<FailureAction> action(InboxMessage message, Throwable failure) {
     return taking(message)
         .flatMap(method -> method.failureRules().action(failure).stream())
         .findFirst();

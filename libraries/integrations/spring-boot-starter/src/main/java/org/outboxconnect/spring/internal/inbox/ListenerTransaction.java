@@ -14,7 +14,6 @@ import org.springframework.scheduling.annotation.Async;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
 import org.springframework.transaction.interceptor.DefaultTransactionAttribute;
-import org.springframework.transaction.interceptor.NoRollbackRuleAttribute;
 import org.springframework.transaction.interceptor.RollbackRuleAttribute;
 import org.springframework.transaction.interceptor.RuleBasedTransactionAttribute;
 import org.springframework.transaction.interceptor.TransactionAttribute;
@@ -101,14 +100,6 @@ record ListenerTransaction(
    */
   boolean beginsLike(ListenerTransaction other) {
     return isolation == other.isolation && timeout == other.timeout && labels.equals(other.labels);
-  }
-
-  /**
-   * Returns the rules from the attribute {@code noRollbackFor}, which names the exceptions after
-   * which the transaction still commits.
-   */
-  List<RollbackRuleAttribute> commitRules() {
-    return rollbackRules.stream().filter(NoRollbackRuleAttribute.class::isInstance).toList();
   }
 
   TransactionDefinition definition() {

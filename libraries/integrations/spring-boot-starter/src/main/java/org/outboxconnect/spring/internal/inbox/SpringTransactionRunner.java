@@ -209,7 +209,8 @@ final class SpringTransactionRunner implements TransactionRunner {
   }
 
   /** Calls the listeners of a message in the open transaction. */
-  void dispatch(Dispatch dispatch, Connection connection, InboxMessage message) throws Exception {
+  void dispatch(ListenerMethods dispatch, Connection connection, InboxMessage message)
+      throws Exception {
     guard.run(
         current().dataSource,
         connection,

@@ -17,7 +17,8 @@ import org.outboxconnect.spring.internal.CurrentMessages;
  *     and the auto-commit setting, which the inbox consumer controls, and sets {@code group.id} to
  *     the name
  */
-record Subscription(String name, Set<String> topics, Map<String, Object> kafka, Dispatch dispatch) {
+record Subscription(
+    String name, Set<String> topics, Map<String, Object> kafka, ListenerMethods dispatch) {
 
   private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9._-]{1,200}");
 

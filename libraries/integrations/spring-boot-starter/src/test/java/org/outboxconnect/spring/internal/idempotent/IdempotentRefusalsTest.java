@@ -14,7 +14,6 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 import org.springframework.kafka.annotation.EnableKafka;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.annotation.KafkaListenerAnnotationBeanPostProcessor;
-import org.springframework.kafka.annotation.RetryableTopic;
 import org.springframework.messaging.handler.annotation.SendTo;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
@@ -69,12 +68,6 @@ class IdempotentRefusalsTest {
     public void on(String value) {}
   }
 
-  static class RetryingInOurContainer {
-    @RetryableTopic
-    @KafkaListener(topics = "t", containerFactory = "inboxContainerFactory")
-    public void on(String value) {}
-  }
-
   static Stream<Arguments> unsafeListeners() {
     return Stream.of(
         arguments(NoTransaction.class, "add @Transactional"),
@@ -82,8 +75,7 @@ class IdempotentRefusalsTest {
         arguments(Replying.class, "outbox.kafka.topics"),
         arguments(Asynchronous.class, "is asynchronous"),
         arguments(CommittingFailures.class, "noRollbackFor"),
-        arguments(MisspeltId.class, "no parameter #valeu"),
-        arguments(RetryingInOurContainer.class, "annotate the method with @Idempotent"));
+        arguments(MisspeltId.class, "no parameter #valeu"));
   }
 
   @ParameterizedTest
