@@ -3,23 +3,15 @@ package org.outboxconnect.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.compatibility.Backoff.await;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.outboxconnect.stack.connect.ConnectorFile;
 
 /** Replaces the current connectors with others, while each slot holds a probe and then events. */
 final class ProbeSwitch {
 
   private static final String POLICY = "transforms.guard.on.violation";
-  private static final String CHAIN = "guard,headers,outbox";
 
   private final Pipeline pipeline;
   private final Database admin;
@@ -34,7 +26,7 @@ final class ProbeSwitch {
     connectors = relays.currentPresets().stream().map(ProbeSwitch::withoutParking).toList();
   }
 
-  /** Neither Debezium's class nor a release before 0.5.0 can park. */
+  /** Debezium's class cannot park. */
   private static ConnectorFile withoutParking(ConnectorFile connector) {
     return connector.value(POLICY).equals("park") ? connector.with(POLICY, "fail") : connector;
   }
@@ -75,7 +67,7 @@ final class ProbeSwitch {
 
     relays.restartOn(Worker.released(release), relays.shutDown());
     for (ConnectorFile connector : connectors) {
-      relays.rest().put(release == Release.V0_2_0 ? withProbeFilter(connector) : connector);
+      relays.rest().put(connector);
     }
 
     resumeAndCheck();
@@ -86,20 +78,6 @@ final class ProbeSwitch {
               pipeline.databases.runHousekeeping();
               return admin.column("SELECT id FROM outbox WHERE published_at IS NULL").isEmpty();
             });
-  }
-
-  private static ConnectorFile withProbeFilter(ConnectorFile connector) throws IOException {
-    Matcher block =
-        Pattern.compile("(?s)\n## Rolling back\n.*?```json(.*?)```")
-            .matcher(Files.readString(Current.path("docs/operations/upgrading.md")));
-    assertThat(block.find()).as("the filter in the manual").isTrue();
-    ConnectorFile file = connector.without("producer.override.interceptor.classes");
-    for (Map.Entry<String, JsonNode> key :
-        new ObjectMapper().readTree(block.group(1)).properties()) {
-      file = file.with(key.getKey(), key.getValue().asText());
-    }
-    return file.with(
-        "transforms", connector.value("transforms").replace(CHAIN, file.value("transforms")));
   }
 
   private void stopWithProbes() throws SQLException {

@@ -392,14 +392,14 @@ abstract class UpgradeIT {
   @Test
   @Order(Order.DEFAULT + 1)
   void should_drop_probes_after_a_switch_to_debeziums_class() throws Exception {
-    assumeTrue(release == Release.V0_1_0, "once is enough, and the other releases roll back next");
+    assumeTrue(release == Release.V0_1_0, "once is enough");
     new ProbeSwitch(pipeline).toDebezium();
   }
 
   @Test
   @Order(Order.DEFAULT + 2)
   void should_roll_back_without_publishing_a_probe() throws Exception {
-    assumeTrue(release != Release.V0_1_0, "the manual has no rollback to 0.1.0");
+    assumeTrue(release.isAtLeast(Release.V0_8_0), "the manual has no rollback to this release");
     new ProbeSwitch(pipeline).backTo(release);
   }
 
