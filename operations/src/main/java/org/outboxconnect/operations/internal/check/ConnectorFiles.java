@@ -34,15 +34,21 @@ final class ConnectorFiles {
     String text = TextFile.read(file);
     String name = file.toString();
     if (STRIMZI.matcher(text).find() || name.matches("(?i).*\\.ya?ml")) {
-      return StrimziFile.read(name, text);
+      Map<String, String> connectors = StrimziFile.read(name, text);
+      connectors.forEach(Limits::require);
+      return connectors;
     } else if (name.matches("(?i).*\\.json") || text.stripLeading().startsWith("{")) {
+      Limits.require(name, text);
       return isOtherJson(text) ? Map.of() : Map.of(name, text);
     }
     Map<String, String> settings = properties(file, text);
-    return settings.keySet().stream()
-            .anyMatch(key -> !key.equals("config") && CONNECTOR_KEY.matcher(key).matches())
-        ? Map.of(name, Json.MAPPER.valueToTree(settings).toString())
-        : Map.of();
+    if (settings.keySet().stream()
+        .noneMatch(key -> !key.equals("config") && CONNECTOR_KEY.matcher(key).matches())) {
+      return Map.of();
+    }
+    String json = Json.MAPPER.valueToTree(settings).toString();
+    Limits.require(name, json);
+    return Map.of(name, json);
   }
 
   private static boolean isOtherJson(String text) {
@@ -60,6 +66,7 @@ final class ConnectorFiles {
   }
 
   static Map<String, String> properties(Path file, String text) {
+    Limits.requireFewItems(file.toString(), text.lines().count());
     Properties properties = new Properties();
     try {
       properties.load(new StringReader(text));

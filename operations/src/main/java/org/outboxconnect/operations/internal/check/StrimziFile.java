@@ -13,6 +13,9 @@ import java.util.stream.Stream;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.api.lowlevel.Compose;
+import org.snakeyaml.engine.v2.api.lowlevel.Parse;
+import org.snakeyaml.engine.v2.events.Event;
+import org.snakeyaml.engine.v2.events.NodeEvent;
 import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 import org.snakeyaml.engine.v2.nodes.MappingNode;
@@ -30,13 +33,6 @@ import org.snakeyaml.engine.v2.nodes.Tag;
 final class StrimziFile {
 
   private static final int MAX_CONNECTORS = 200;
-
-  /**
-   * The maximum number of YAML nodes that are visited in one file. The limit is needed because a
-   * YAML alias repeats the node that it refers to, so a small file can expand to any number of
-   * nodes.
-   */
-  private static final int MAX_NODES = 100_000;
 
   private final String file;
   private int visited;
@@ -76,9 +72,13 @@ final class StrimziFile {
         .forEach(element -> collect(element, connectors));
   }
 
+  /**
+   * Counts visited nodes against the limit. A YAML alias repeats the node that it refers to, so a
+   * small file can expand to any number of nodes.
+   */
   private void visit(int nodes) {
     visited += nodes;
-    if (visited > MAX_NODES) {
+    if (visited > Limits.MAX_ITEMS) {
       throw CommandException.usage(
           "[%s] has more than 100,000 resources and settings once its aliases and merge keys are expanded"
               .formatted(file),
@@ -89,9 +89,14 @@ final class StrimziFile {
   private static List<Node> documents(String file, String text) {
     List<Node> documents = new ArrayList<>();
     try {
-      new Compose(LoadSettings.builder().build())
-          .composeAllFromString(text)
-          .forEach(documents::add);
+      LoadSettings settings = LoadSettings.builder().build();
+      int nodes = 0;
+      for (Event event : new Parse(settings).parseString(text)) {
+        if (event instanceof NodeEvent) {
+          Limits.requireFewItems(file, ++nodes);
+        }
+      }
+      new Compose(settings).composeAllFromString(text).forEach(documents::add);
       return documents;
     } catch (YamlEngineException | StackOverflowError invalid) {
       // Report only the line and column of the error. The parser's own message is left out, because

@@ -174,7 +174,7 @@ class CheckCommandTest {
       merges.append("m%1$d: &m%1$d {<<: [*m%2$d, *m%2$d]}\n".formatted(level, level - 1));
     }
     String keys =
-        IntStream.range(0, 100_000)
+        IntStream.range(0, 2_000)
             .mapToObj("\"k%d\": null"::formatted)
             .collect(Collectors.joining(","));
 
@@ -188,5 +188,23 @@ class CheckCommandTest {
                 .exits(2)
                 .err())
         .contains("more than 1,000 keys");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      a.json | {"items": [%s{}]} | {}, | 1000000 | more than 100,000 keys and values
+      a.yaml | items: [%sa] | a, | 1000000 | more than 100,000 keys and values
+      a.json | {"config": {"table.include.list": "%sa.b"}} | a.b, | 20000 | more than 1,000 entries
+      a.yaml | {kind: KafkaConnector, spec: {config: {table.include.list: "%sa.b"}}} | a.b, | 20000 | more than 1,000 entries
+      a.properties | transforms=%sa | a, | 20000 | more than 1,000 entries
+      """)
+  void should_refuse_a_long_list(String name, String form, String item, int items, String expected)
+      throws IOException {
+    Path file = Files.writeString(folder.resolve(name), form.replace("%s", item.repeat(items)));
+
+    assertThat(check(file).exits(2).err()).contains(name, expected);
   }
 }
