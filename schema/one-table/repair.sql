@@ -56,6 +56,7 @@ DECLARE
   taken_out    jsonb;       -- the tables that the repair must add again, each with its column list
   old_notes    jsonb;
   named        regclass;
+  is_joining   boolean;     -- whether the named table would join other outboxes in the publication
   outboxes     regclass[];
   listed       regclass[];
   faulty       regclass[];  -- those that are listed, but whose rows the slot may omit
@@ -156,6 +157,7 @@ BEGIN
     THEN
       named := NULL;
     END IF;
+    is_joining := outboxes <> '{}' AND (named <> ALL (outboxes)) IS TRUE;
     outboxes := ARRAY(SELECT DISTINCT member FROM unnest(outboxes || named) AS member WHERE member IS NOT NULL ORDER BY 1);
     markable := ARRAY(SELECT attrelid FROM pg_attribute WHERE attrelid = ANY (outboxes) AND attname = 'published_at');
 
@@ -178,6 +180,11 @@ BEGIN
     IF named IS NULL AND (given_table IS NOT NULL OR outboxes = '{}') THEN
       RAISE EXCEPTION 'Found no table % for publication % in database %.', coalesce(given_table, 'outbox'), publication, current_database()
         USING HINT = 'Name the table with the setting outbox.table_name, or create it with schema/one-table/outbox.sql.';
+    ELSIF is_joining AND given_table IS NOT NULL AND coalesce(current_setting('outbox.publication_name', true), '') = '' AND EXISTS (
+      SELECT FROM pg_replication_slots WHERE database = current_database() AND plugin = 'pgoutput' AND slot_name <> slot)
+    THEN
+      RAISE EXCEPTION 'Table % may belong to another service, because database % has several slots.', named, current_database()
+        USING HINT = 'Name its publication with the setting outbox.publication_name, even if that is outbox.';
     END IF;
     FOR outbox IN SELECT oid::regclass AS name, * FROM pg_class WHERE oid = ANY (outboxes) LOOP
       IF EXISTS (SELECT FROM pg_proc WHERE pronamespace = outbox.relnamespace AND proname = outbox.relname || '_append')
@@ -280,7 +287,7 @@ BEGIN
         finished := '{}';
         IF the_slot.slot_name IS NULL AND NOT is_first THEN
           RAISE WARNING 'Slot % is lost, and so are the events that it had not delivered.', slot
-            USING HINT = 'The monitor reports a possible gap until you run schema/one-table/acknowledge.sql. See docs/guides/one-table.md#a-possible-gap.';
+            USING HINT = 'The monitor reports a possible gap until you acknowledge it. See docs/guides/one-table.md#a-possible-gap.';
         END IF;
         has_changed := true;
       EXCEPTION WHEN lock_not_available OR deadlock_detected THEN
@@ -487,7 +494,7 @@ BEGIN
     EXECUTE format('SELECT EXISTS (SELECT FROM %s WHERE published_at >= %L)', target, stayed) INTO has_rows;
     IF has_rows THEN
       RAISE WARNING 'Rows have also stayed in table %, which no publication lists.', target
-        USING HINT = format('If it belongs to this publication, run the repair again after SET outbox.table_name = %L.', target);
+        USING HINT = format('Run the repair again after SET outbox.table_name = %L, with the name of its publication in outbox.publication_name.', target);
     END IF;
   END LOOP;
   IF slot <> publication THEN

@@ -336,7 +336,11 @@ class OneTableRepairIT {
     repair();
     assertThat(relayedTypes()).isEqualTo(numbers(2));
     assertThat(hasGap()).isTrue();
-    run(OneTableDatabase.file("acknowledge.sql"));
+    String acknowledge = OneTableDatabase.file("acknowledge.sql");
+    assertThatThrownBy(() -> run(acknowledge)).hasMessageContaining("outbox.gap_until");
+    run("SET outbox.gap_until = '2020-01-01Z'", acknowledge);
+    assertThat(hasGap()).as("a gap after the acknowledged period").isTrue();
+    run("SET outbox.gap_until = 'now'", acknowledge);
 
     assertThat(hasGap()).isFalse();
     assertThat(comment()).startsWith("It's ours\n").hasLineCount(3);
@@ -414,6 +418,8 @@ class OneTableRepairIT {
 
     assertThatThrownBy(() -> run("SET outbox.publication_name = 'billing'", repair))
         .hasMessageContainingAll("Found no table", "outbox.table_name");
+    assertThatThrownBy(() -> run("SET outbox.table_name = 'billing.outbox'", repair))
+        .hasMessageContainingAll("another service", "outbox.publication_name");
     run(billing, repair);
 
     assertThat(all("SELECT pubname || ' ' || schemaname FROM pg_publication_tables"))

@@ -190,6 +190,7 @@ class OneTableFaultsIT {
         "SET outbox.table_name = '\"Bill''s\"'",
         "SET outbox.publication_name = '%s'".formatted(publication),
         script("repair.sql"),
+        "SET outbox.gap_until = 'now'",
         script("acknowledge.sql"));
   }
 

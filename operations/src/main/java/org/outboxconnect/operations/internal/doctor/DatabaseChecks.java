@@ -90,6 +90,7 @@ final class DatabaseChecks {
       report.ifPermitted("Row-level security", () -> hardening.rowSecurity(tables));
       report.ifPermitted("Unused space", () -> new SpaceChecks(database, report).run(tables));
     }
+    new OneTableChecks(context, report).runBesideInstallation();
     String home = Registry.home(database);
     for (String other : database.schemasWith("outbox_registry")) {
       if (!database.holds("SELECT quote_ident(?) = ?", other, home)) {

@@ -188,7 +188,7 @@ record OneTableMove(Control control, String table, Connector connector) {
       throw control.notRunning(connector);
     }
     requireOnlyTable();
-    requireNoGap(storedOffset());
+    requireContinuity();
   }
 
   /** Whether a table of the connector already has the adoption's trigger. */
@@ -243,9 +243,7 @@ record OneTableMove(Control control, String table, Connector connector) {
   void whileStopped(Plan.Action adoption) throws Exception {
     try {
       stop(control, connector.name(), slot());
-      Map<String, Long> offset = storedOffset();
-      requireNoGap(offset);
-      requireContinuity(offset.getOrDefault("lsn_commit", 0L));
+      requireContinuity();
       adoption.run();
     } catch (Exception failure) {
       if (!hasBegun()) {
@@ -290,15 +288,23 @@ record OneTableMove(Control control, String table, Connector connector) {
     }
   }
 
-  /** Refuses a slot that has moved without the connector, which has not noticed that yet. */
-  private void requireContinuity(long deliveredLsn) throws SQLException {
+  /**
+   * Refuses a possible gap, and a slot that has moved without the connector, whose offsets do not
+   * show that yet. The connector confirms only offsets that are stored, so the slot is read first.
+   */
+  private void requireContinuity() throws SQLException {
+    List<Long> confirmedLsn =
+        database()
+            .query(
+                "SELECT confirmed_flush_lsn - '0/0' FROM pg_replication_slots WHERE slot_name = ?",
+                row -> row.getLong(1),
+                slot());
+    Map<String, Long> offset = storedOffset();
+    requireNoGap(offset);
+    long deliveredLsn = offset.getOrDefault("lsn_commit", 0L);
     if (connector.model().isOneTable()
         && deliveredLsn > 0
-        && database()
-            .holds(
-                "SELECT confirmed_flush_lsn - '0/0' > ? FROM pg_replication_slots WHERE slot_name = ?",
-                deliveredLsn,
-                slot())) {
+        && confirmedLsn.stream().anyMatch(lsn -> lsn > deliveredLsn)) {
       throw CommandException.refused(
           "Slot [%s] is beyond the last event that connector [%s] has delivered"
               .formatted(slot(), connector),

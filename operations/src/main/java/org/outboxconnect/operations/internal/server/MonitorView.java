@@ -207,16 +207,30 @@ public final class MonitorView {
         .flatMap(found -> found.findings().stream())
         .filter(found -> found.severity().compareTo(Severity.WARNING) >= 0)
         .filter(found -> !found.kind().isUnknown())
-        .flatMap(
-            found ->
-                isAboutEmptyPublication(found)
-                    ? Stream.of(convert(found, "slot " + found.subject().name()))
-                    : shown.stream()
-                        .filter(outbox -> isAbout(found, outbox))
-                        .limit(1)
-                        .filter(outbox -> !isReported(found.kind(), outbox, reported))
-                        .map(outbox -> convert(found, name(outbox))))
+        .flatMap(found -> withSubject(found, shown, reported))
         .toList();
+  }
+
+  /** Converts a finding, unless it is about an outbox that is not shown, or is already reported. */
+  private Stream<Finding> withSubject(
+      org.outboxconnect.monitor.status.Finding found,
+      List<OutboxSample> shown,
+      Collection<Finding> reported) {
+    if (isAboutEmptyPublication(found)) {
+      return Stream.of(convert(found, "slot " + found.subject().name()));
+    } else if (found.kind() == FindingKind.PUBLICATION_WRONG
+        && found.subject().type() == Subject.Type.SERVER) {
+      // The finding names tables whose slot is unknown, so none of the shown outboxes is at fault.
+      return shown.stream()
+          .filter(OutboxSample::isOneTable)
+          .limit(1)
+          .map(any -> convert(found, "the database"));
+    }
+    return shown.stream()
+        .filter(outbox -> isAbout(found, outbox))
+        .limit(1)
+        .filter(outbox -> !isReported(found.kind(), outbox, reported))
+        .map(outbox -> convert(found, name(outbox)));
   }
 
   /** Whether the finding is about a one-table connector that has no outbox table left. */

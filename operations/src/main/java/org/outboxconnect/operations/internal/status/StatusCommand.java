@@ -129,13 +129,15 @@ public final class StatusCommand extends Subcommand {
         (outbox, found) ->
             new StandbySlots(database, Registry.get(database, outbox)).explain(found);
     List<String> homes = selected.isGiven() ? List.of() : database.schemasWith("outbox_registry");
-    boolean mayBeOneTable =
-        database.schemasWith("outbox_registry").isEmpty() && !selected.isGiven();
     MonitorView monitor =
-        mayBeOneTable ? pollForOneTable(context, connectors) : poll(context, List.of());
-    List<OutboxSample> oneTable = mayBeOneTable ? monitor.oneTableOutboxes() : List.of();
+        selected.isGiven() ? poll(context, List.of()) : pollForOneTable(context, connectors);
+    List<OutboxSample> oneTable = selected.isGiven() ? List.of() : monitor.oneTableOutboxes();
+    boolean hasNoOutbox = !selected.isGiven() && homes.isEmpty() && oneTable.isEmpty();
+    if (!selected.isGiven() && homes.isEmpty()) {
+      monitor.tablesWithoutSlot().forEach(context.output()::warning);
+    }
     CommandException unreachable = connectors.failure();
-    if (unreachable != null && oneTable.isEmpty()) {
+    if (unreachable != null && hasNoOutbox) {
       context.output().warning(unreachable.toLine());
     }
     for (OutboxSample outbox : oneTable) {
@@ -145,7 +147,7 @@ public final class StatusCommand extends Subcommand {
           outbox.kept().map(WaitingRows::count).orElse(null));
       isEmbeddedOnly = false;
     }
-    if (homes.size() < 2 && oneTable.isEmpty()) {
+    if (homes.size() == 1 || (homes.isEmpty() && oneTable.isEmpty())) {
       report.addOutboxes(
           selected.allBesideInbox(store),
           limit,
@@ -171,19 +173,12 @@ public final class StatusCommand extends Subcommand {
           "No outbox can be read", "grant %s to this role".formatted(context.role("monitor")));
     }
     report.addAdvice(monitor, limit != null);
-    // The report has two kinds of entry: findings affect the exit code, and advice does not. The
-    // problems of a one-table outbox are found only by the monitor's checks, whose results
-    // addAdvice has just added as advice. Turn them into findings, so that they affect the exit
-    // code. The exception is a database that also has an inbox. For such a database, earlier
-    // releases overlook the one-table outbox and exit with 0, and the exit code has to stay
-    // compatible with those releases.
-    if (!oneTable.isEmpty() && !store.inbox().isInstalled()) {
-      report.promoteAdvice();
+    if (!oneTable.isEmpty()) {
+      report.promoteOneTableAdvice();
     }
     String unchecked =
         context.hasConnect() || isEmbeddedOnly ? "" : " Add --connect to check the connectors too.";
-    CommandException connectFailure =
-        mayBeOneTable && oneTable.isEmpty() ? null : connectors.failure();
+    CommandException connectFailure = hasNoOutbox ? null : connectors.failure();
     ExitCode code = report.print(context.output(), connectFailure == null ? unchecked : null);
     if (connectFailure != null) {
       throw connectFailure;
@@ -192,9 +187,8 @@ public final class StatusCommand extends Subcommand {
   }
 
   /**
-   * Runs the monitor's checks on a database that has no table {@code outbox_registry}, and may
-   * therefore use the one-table setup. The checks need the connectors, because their settings name
-   * the slots, and their offsets hold the possible gaps.
+   * Runs the monitor's checks, including those of any one-table setup. Those checks need the
+   * connectors, because their settings name the slots, and their offsets hold the possible gaps.
    */
   private static MonitorView pollForOneTable(Context context, ConnectorStates connectors) {
     MonitorView monitor = poll(context, List.of());
@@ -202,7 +196,6 @@ public final class StatusCommand extends Subcommand {
         && !(monitor.oneTableOutboxes().isEmpty() && monitor.tablesWithoutSlot().isEmpty())) {
       monitor = poll(context, connectors.selected());
     }
-    monitor.tablesWithoutSlot().forEach(context.output()::warning);
     monitor.uncountedRows().forEach(context.output()::warning);
     return monitor;
   }

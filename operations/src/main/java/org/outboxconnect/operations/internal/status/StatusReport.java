@@ -27,6 +27,7 @@ import org.outboxconnect.storeadmin.StoreAdminException;
 final class StatusReport {
 
   private static final String DELAYED = FindingKind.OLDEST_UNPUBLISHED_TOO_OLD.rule();
+  private static final String ONE_TABLE = "one_table";
 
   /**
    * The database schema that the findings being added are about. A database can have Outbox Connect
@@ -195,13 +196,23 @@ final class StatusReport {
    * @param stayed the number of rows that stayed in its table; null if they cannot be counted
    */
   void addOneTable(String name, List<String> connectors, @Nullable Long stayed) {
-    outboxes.add(new OutboxRow(name, "one_table", connectors, List.of(), null, stayed, 0, 0, null));
+    outboxes.add(new OutboxRow(name, ONE_TABLE, connectors, List.of(), null, stayed, 0, 0, null));
   }
 
-  /** Turns the advice into findings, which change the exit code. */
-  void promoteAdvice() {
-    advice.forEach(this::add);
-    advice.clear();
+  /**
+   * Turns the advice into findings, which change the exit code, unless it is about an outbox of a
+   * full installation. Only the monitor's rules find the problems of the one-table setup.
+   */
+  void promoteOneTableAdvice() {
+    List<String> installed =
+        outboxes.stream()
+            .filter(row -> !row.relay().equals(ONE_TABLE))
+            .map(OutboxRow::outbox)
+            .toList();
+    List<Finding> promoted =
+        advice.stream().filter(found -> !installed.contains(found.subject())).toList();
+    promoted.forEach(this::add);
+    advice.removeAll(promoted);
   }
 
   void advise(Finding finding) {

@@ -295,6 +295,27 @@ class OneTableMoveIT {
   }
 
   @Test
+  void should_keep_watching_a_service_that_has_not_moved() throws Exception {
+    orders.setUp(OWN_CLASS);
+    billing.setUp(OWN_CLASS);
+    orders.run("install").exits(0);
+    assertThat(shop.ctl().run("status").exits(0).out())
+        .containsPattern("billing.outbox +one_table")
+        .contains("outbox_connect.outbox")
+        .doesNotContain("public.outbox");
+
+    shop.run(
+        "ALTER TABLE billing.outbox RENAME TO old",
+        "CREATE TABLE billing.outbox (LIKE billing.old INCLUDING ALL)",
+        "DROP TABLE billing.old");
+
+    for (String command : List.of("status", "doctor")) {
+      assertThat(shop.ctl().run(command).exits(1).out())
+          .contains("table_name = 'billing.outbox'", "publication_name = 'billing'");
+    }
+  }
+
+  @Test
   void should_give_a_named_second_service_its_own_connector_after_its_deletion() throws Exception {
     orders.setUp(OWN_CLASS);
     billing.setUp(OWN_CLASS);

@@ -144,7 +144,9 @@ class AgreementIT {
       assertThat(db.ctl().run(command).exits(1).out())
           .contains("committed between", "acknowledge.sql", FindingKind.POSSIBLE_GAP.runbook());
     }
-    db.run(Files.readString(Installation.ROOT.resolve("schema/one-table/acknowledge.sql")));
+    db.run(
+        "SET outbox.gap_until = 'now'",
+        Files.readString(Installation.ROOT.resolve("schema/one-table/acknowledge.sql")));
     db.ctl().run("status").exits(0);
     db.ctl().run("doctor").exits(0);
   }
@@ -258,12 +260,12 @@ class AgreementIT {
   }
 
   @Test
-  void should_keep_the_exit_code_of_a_database_with_an_inbox() throws Exception {
+  void should_fail_for_the_one_table_setup_beside_an_inbox() throws Exception {
     createOneTable();
     ctl().run("install", "--inbox-only", "--yes").exits(0);
 
-    assertThat(ctl().run("status").exits(0).err()).contains("the slot does not exist");
-    assertThat(ctl().run("doctor").exits(0).err()).contains("the slot does not exist");
+    assertThat(ctl().run("status").exits(1).out()).contains("the slot does not exist");
+    assertThat(ctl().run("doctor").exits(1).out()).contains("the slot does not exist");
   }
 
   @Test

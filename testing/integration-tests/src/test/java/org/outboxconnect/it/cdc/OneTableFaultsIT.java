@@ -335,7 +335,7 @@ class OneTableFaultsIT {
     setup.awaitConfirmation();
     assertThat(setup.gap()).contains(gap);
 
-    setup.run(file(OneTable.ACKNOWLEDGE));
+    setup.run("SET outbox.gap_until = '%s';".formatted(gap.until()) + file(OneTable.ACKNOWLEDGE));
     Wait.require("the gap to be forgotten", GENEROUS, () -> setup.gap().isEmpty());
   }
 

@@ -46,8 +46,7 @@ class PartitionedPathIT {
           "SET outbox.table_name = 'outbox_daily'");
       SchemaScripts.ADMIN.apply(owner);
       run(owner, MARK); // events from here on are marked
-      PIPELINE.create(
-          CdcPipeline.confirmingOften(PIPELINE.packagedConnector()));
+      PIPELINE.create(CdcPipeline.confirmingOften(PIPELINE.packagedConnector()));
 
       append("{\"day\": \"today\"}");
       run(owner, EVENT_OF_AN_OLD_DAY);

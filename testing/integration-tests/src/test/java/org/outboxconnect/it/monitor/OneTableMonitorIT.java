@@ -198,7 +198,7 @@ class OneTableMonitorIT {
     assertThat(checkWithNewMonitor(2)).contains("possible_gap", "committed between");
     awaitAlerts(Instant.now(), Map.of("possible_gap", "OutboxPossibleGap"));
 
-    run(script("acknowledge.sql"));
+    run("SET outbox.gap_until = 'now';" + script("acknowledge.sql"));
     await("the findings to end", () -> findings(monitor).isEmpty());
     checkWithNewMonitor(0);
   }
@@ -265,7 +265,7 @@ class OneTableMonitorIT {
     rest().resume(CONNECTOR);
     run(script("repair.sql"));
     awaitGapInOffset();
-    run(script("acknowledge.sql"));
+    run("SET outbox.gap_until = 'now';" + script("acknowledge.sql"));
     await(
         "the findings to end",
         () -> findings(monitor).isEmpty() && findings(superusersMonitor).isEmpty());

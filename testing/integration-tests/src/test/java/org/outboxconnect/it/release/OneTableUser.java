@@ -96,7 +96,8 @@ final class OneTableUser extends PageReader {
 
     awaitDelivery("without a slot");
     delivers(writer, "after the lost slot");
-    assertThat(paste("acknowledge.sql")).contains("Acknowledged");
+    assertThat(terminal.run(next("acknowledge.sql").replaceFirst("'20[^']*'", "'now'")))
+        .contains("Acknowledged");
   }
 
   void addsAndRemovesASecondService() throws IOException, SQLException {

@@ -18,7 +18,7 @@ final class StandaloneTableProbe {
    * Finds the tables with the columns of a one-table outbox. A table that a migration has recreated
    * is in no publication, so the query also considers tables that no publication lists. Unless such
    * a table is named {@code outbox}, it must have a primary key, which a mere copy of the rows
-   * lacks.
+   * lacks. The tables of a full installation are omitted, and so are those that it has adopted.
    */
   private static final String TABLES =
       """
@@ -34,7 +34,10 @@ final class StandaloneTableProbe {
                OR NOT c.relispartition AND EXISTS (SELECT FROM pg_catalog.pg_index WHERE indrelid = c.oid AND indisprimary))
           AND ARRAY(SELECT attname FROM pg_catalog.pg_attribute WHERE attrelid = c.oid)
               @> '{id, aggregate_type, aggregate_id, event_type, payload, headers}'
-          AND NOT EXISTS (SELECT FROM pg_catalog.pg_attribute WHERE attrelid = c.oid AND attname = 'position'))
+          AND NOT EXISTS (SELECT FROM pg_catalog.pg_attribute WHERE attrelid = c.oid AND attname = 'position')
+          AND NOT EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgrelid = c.oid AND tgname = 'outbox_forward')
+          AND NOT (listed.prrelid IS NULL AND pg_catalog.starts_with(c.relname, 'outbox_') AND EXISTS (
+            SELECT FROM pg_catalog.pg_class WHERE relname = 'outbox_registry' AND relnamespace = c.relnamespace)))
       SELECT pg_catalog.current_database() AS database, n.nspname, c.relname, c.is_listed,
              ARRAY(SELECT p.pubname::text FROM pg_catalog.pg_publication AS p
                    JOIN pg_catalog.pg_publication_rel AS r ON r.prpubid = p.oid AND r.prrelid = c.oid
@@ -73,20 +76,19 @@ final class StandaloneTableProbe {
   }
 
   /**
-   * Adds the tables of a one-table setup. There are none in a database with the full installation,
-   * because the table {@code outbox_registry} lists the outboxes of such a database. There are also
-   * none on a standby.
+   * Adds the tables of a one-table setup. They can exist beside a full installation, because
+   * services move to it one at a time. There are none on a standby.
    */
   Discovery addTo(Discovery registry, Session session, boolean standby) {
-    if (registry.installed() || standby) {
+    if (standby) {
       last = Discovery.NONE;
     } else if (!registry.outboxes().hasFailed()) {
-      last = session.ask(this::find).value().orElse(last);
+      last = session.ask(asking -> find(asking, registry.installed())).value().orElse(last);
     }
     return registry.with(last.standaloneTables(), last.emptyPublications(), last.hasStandby());
   }
 
-  private Discovery find(Session session) throws SQLException {
+  private Discovery find(Session session, boolean isBesideInstallation) throws SQLException {
     List<StandaloneTable> all = new ArrayList<>();
     for (Found found : session.list(TABLES, StandaloneTableProbe::found)) {
       OutboxTable table = found.table();
@@ -100,6 +102,9 @@ final class StandaloneTableProbe {
               Set.copyOf(found.ownPublications()),
               found.isListed(),
               stayed.read(session, table)));
+    }
+    if (all.isEmpty() && isBesideInstallation) {
+      return Discovery.NONE;
     }
     String empty = EMPTY_PUBLICATIONS + (session.version() >= 150000 ? WITHOUT_SCHEMAS : "");
     return Discovery.NONE.with(

@@ -19,8 +19,8 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
  *     name of one of its slots contains "outbox". The value is null if there is no such database,
  *     or if this database has an outbox or an inbox
  * @param standaloneTables the tables that have the columns of the one-table setup
- * @param emptyPublications the publications without any table. Only a database without the full
- *     installation is asked for them
+ * @param emptyPublications the publications without any table. A database with the full
+ *     installation is asked for them only if it has {@code standaloneTables}
  * @param hasStandby whether a physical standby streams from the server. Only a database with {@code
  *     standaloneTables} is asked for that
  */

@@ -7,9 +7,8 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
  * A table that has the columns of the outbox in a <i>one-table setup</i>. In that setup, a
- * connector reads a plain outbox table, and the other tables and functions of Outbox Connect are
- * not installed. The database therefore lacks the table {@code outbox_registry}, which would record
- * through which slot the events are read.
+ * connector reads a plain outbox table. The table has no entry in {@code outbox_registry}, which
+ * would record through which slot the events are read.
  *
  * @param database the database that contains the table
  * @param schema the table's schema, without quotes

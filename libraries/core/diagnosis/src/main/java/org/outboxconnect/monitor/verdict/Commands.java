@@ -62,7 +62,7 @@ public record Commands(String database, @Nullable ConnectSample connector) {
 
   /** Formats a psql command in backticks that runs a file after the given statements. */
   String psql(String statements, String file) {
-    boolean isPlain = statements.matches("[\\w .;=']*");
+    boolean isPlain = statements.matches("[\\w .:;='-]*");
     return "`psql%s -v ON_ERROR_STOP=1 -c %s -f %s`"
         .formatted(
             database.isEmpty() ? "" : " " + shellWord(database),

@@ -33,6 +33,9 @@ record OneTableAdvice(Commands commands, List<OutboxSample> outboxes) {
   private static final String WRITE_AGAIN =
       "Write the missing events again, from your service's data or from the table's RETAINED rows";
 
+  private static final String ACKNOWLEDGE_LATER =
+      "Then acknowledge the gap, with the command that the finding possible_gap shows";
+
   private static final String NOT_AN_OUTBOX =
       "If the table is not an outbox, drop it or rename its column aggregate_type";
 
@@ -64,7 +67,7 @@ record OneTableAdvice(Commands commands, List<OutboxSample> outboxes) {
         "Compare the topics with your service's data for that period (%s#a-possible-gap)"
             .formatted(GUIDE),
         WRITE_AGAIN,
-        acknowledge());
+        acknowledge(gap));
   }
 
   /** The action that sends the rows that stayed. */
@@ -124,9 +127,10 @@ record OneTableAdvice(Commands commands, List<OutboxSample> outboxes) {
                   "After the repair, ",
                   repair(),
                   lost,
-                  acknowledge(),
+                  ACKNOWLEDGE_LATER,
                   "Find out why the slot was not read, and raise the limit that invalidated it, such as max_slot_wal_keep_size");
-          case SLOT_MISSING -> withOffsetReset("After the repair, ", repair(), lost, acknowledge());
+          case SLOT_MISSING ->
+              withOffsetReset("After the repair, ", repair(), lost, ACKNOWLEDGE_LATER);
           case GAP ->
               withOffsetReset(
                   "If its task fails because its offset is no longer available, ",
@@ -135,7 +139,7 @@ record OneTableAdvice(Commands commands, List<OutboxSample> outboxes) {
                       ? "Let the connector run. It continues at the slot, and the finding possible_gap then names the period"
                       : "Compare the topics with your service's data",
                   WRITE_AGAIN,
-                  acknowledge());
+                  ACKNOWLEDGE_LATER);
           case OFFSET_BEYOND_WAL ->
               List.of(
                   stop,
@@ -188,10 +192,14 @@ record OneTableAdvice(Commands commands, List<OutboxSample> outboxes) {
     return connector != null && connector.startsAtSlot();
   }
 
-  private String acknowledge() {
+  private String acknowledge(PossibleGap gap) {
     return "Then acknowledge the gap: "
         + commands.psql(
-            setting("publication_name", publicationOf(outboxes.get(0))), OneTable.ACKNOWLEDGE);
+            String.join(
+                "; ",
+                setting("publication_name", publicationOf(outboxes.get(0))),
+                setting("gap_until", gap.until().toString())),
+            OneTable.ACKNOWLEDGE);
   }
 
   /** Formats one command for each table. If only some are unpublished, the others are omitted. */

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * @param replacedSlotAt when the repair last replaced a lost slot; null if it never has
- * @param acknowledgedUntil when an operator last acknowledged the possible gaps
+ * @param acknowledgedUntil the end of the last period that an operator has acknowledged
  */
 public record GapNotes(@Nullable Instant replacedSlotAt, Instant acknowledgedUntil) {
 
