@@ -8,7 +8,6 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import org.apache.kafka.connect.data.Field;
 import org.apache.kafka.connect.data.Schema;
@@ -50,7 +49,7 @@ final class OneTableSession implements SlotSession {
   private final ChangeEvents events;
   private final BackgroundJob heartbeats;
   private final BackgroundJob confirmations;
-  private final Map<Schema, Boolean> isOutboxBySchema = new IdentityHashMap<>();
+  private final IdentityHashMap<Schema, Boolean> isOutboxBySchema = new IdentityHashMap<>();
   private final Object checking = new Object();
   private final Object closing = new Object();
 
