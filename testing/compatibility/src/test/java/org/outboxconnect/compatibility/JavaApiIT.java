@@ -50,7 +50,11 @@ class JavaApiIT {
           + "[not(scope) or scope='compile'][not(optional='true')][not(type)]/artifactId";
 
   private static final String ABSENT_LIBRARIES =
-      "(io.debezium|io.micrometer.tracing|org.aopalliance|org.hibernate|org.springframework|org.testcontainers|reactor|software.amazon)\\..*";
+      "(io.debezium|io.micrometer.tracing|io.r2dbc|org.aopalliance|org.hibernate|org.springframework|org.testcontainers|reactor|software.amazon)\\..*";
+
+  /** The jars of the monitor. The manual shows none of their types, so they have no API. */
+  private static final List<String> WITHOUT_API =
+      List.of("outbox-diagnosis", "outbox-replication-slot-monitor");
 
   private final Release release = Release.LATEST;
 
@@ -62,13 +66,11 @@ class JavaApiIT {
         "outbox-smt-extensions",
         "outbox-connect-plugin",
         "outbox-operations",
-        "outbox-replication-slot-monitor",
         "outbox-embedded-stack",
         "outbox-spring-boot-starter",
         "outbox-test",
         "outbox-s3-store",
         "outbox-rds-iam",
-        "outbox-diagnosis",
         "outbox-relay",
         "outbox-sql",
         "outbox-store-admin",
@@ -119,6 +121,8 @@ class JavaApiIT {
         }
       }
     }
+
+    withApi.removeAll(WITHOUT_API);
 
     assertThat(artifacts()).containsExactlyInAnyOrderElementsOf(withApi);
   }

@@ -20,6 +20,9 @@ class ReleasedFilesIT {
   private static final String PRIVATE =
       "(generated|prometheus/tests|helm/[^/]+/(templates|files))/.*|pom\\.xml";
 
+  /** The changelog has an upgrade step for this file. */
+  private static final String WITHDRAWN = "outbox-cdc-partitioned.json";
+
   @Test
   void should_keep_the_files_of_the_latest_release() throws IOException {
     should_keep_the_files_of_an_earlier_release(Release.LATEST);
@@ -40,7 +43,9 @@ class ReleasedFilesIT {
 
   private static void assertNamesAreKept(Release release, String folder) throws IOException {
     List<String> released =
-        release.files(folder).stream().filter(file -> !file.matches(PRIVATE)).toList();
+        release.files(folder).stream()
+            .filter(file -> !file.matches(PRIVATE) && !file.equals(WITHDRAWN))
+            .toList();
 
     assertThat(released).isNotEmpty();
     assertThat(released)
