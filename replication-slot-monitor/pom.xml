@@ -14,7 +14,7 @@
 
   <properties>
     <tool.name>replication-slot-monitor</tool.name>
-    <tool.main>org.outboxconnect.monitor.command.Main</tool.main>
+    <tool.main>org.outboxconnect.monitor.internal.command.Main</tool.main>
   </properties>
 
   <dependencies>
@@ -156,7 +156,7 @@
       <!-- Served under /docs/: the runbooks and the pages that they link to. -->
       <resource>
         <directory>${outbox.root}</directory>
-        <targetPath>org/outboxconnect/monitor/page/manual</targetPath>
+        <targetPath>org/outboxconnect/monitor/internal/page/manual</targetPath>
         <includes>
           <include>docs/**/*.md</include>
           <include>libraries/client/*.md</include>
@@ -169,7 +169,7 @@
       <!-- The address that this page had in earlier releases. -->
       <resource>
         <directory>${outbox.root}/libraries</directory>
-        <targetPath>org/outboxconnect/monitor/page/manual</targetPath>
+        <targetPath>org/outboxconnect/monitor/internal/page/manual</targetPath>
         <includes>
           <include>client/README.md</include>
         </includes>
@@ -188,7 +188,7 @@
             <configuration>
               <sourceDirectory>${project.basedir}/src/main/jte</sourceDirectory>
               <contentType>Html</contentType>
-              <packageName>org.outboxconnect.monitor.page.internal</packageName>
+              <packageName>org.outboxconnect.monitor.internal.page.view</packageName>
               <trimControlStructures>true</trimControlStructures>
             </configuration>
           </execution>

@@ -1,4 +1,4 @@
-@import org.outboxconnect.monitor.status.*
+@import org.outboxconnect.diagnosis.internal.status.*
 @param CanaryStatus canary
 !{boolean done = canary.waiting().isZero() && (canary.arrivalWaiting() == null || canary.arrivalWaiting().isZero());}
 !{Level level = canary.problem() != null ? Level.WARNING : done ? Level.OK : Level.INFO;}

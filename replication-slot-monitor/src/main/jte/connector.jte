@@ -1,6 +1,6 @@
 @import java.util.Locale
-@import org.outboxconnect.monitor.sample.ConnectSample
-@import org.outboxconnect.monitor.status.*
+@import org.outboxconnect.diagnosis.internal.sample.ConnectSample
+@import org.outboxconnect.diagnosis.internal.status.*
 @param ConnectorStatus connector
 @param Overview page
 !{ConnectSample sample = connector.sample().value().orElse(null);}

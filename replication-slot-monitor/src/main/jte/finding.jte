@@ -1,5 +1,5 @@
-@import org.outboxconnect.monitor.status.*
-@import org.outboxconnect.monitor.verdict.FindingKind
+@import org.outboxconnect.diagnosis.internal.status.*
+@import org.outboxconnect.diagnosis.internal.rules.FindingKind
 @param Incident incident
 @param Overview page
 !{Finding finding = incident.cause();}

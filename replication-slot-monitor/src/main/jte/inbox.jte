@@ -1,5 +1,5 @@
-@import org.outboxconnect.monitor.sample.DeadLetters
-@import org.outboxconnect.monitor.status.*
+@import org.outboxconnect.diagnosis.internal.sample.DeadLetters
+@import org.outboxconnect.diagnosis.internal.status.*
 @param ServerStatus server
 @param Overview page
 !{var consumers = server.look().sample().discovery().deadLetters().value().orElseThrow();}

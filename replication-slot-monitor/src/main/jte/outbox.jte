@@ -1,6 +1,6 @@
-@import org.outboxconnect.monitor.sample.*
-@import org.outboxconnect.monitor.status.*
-@import org.outboxconnect.monitor.watch.OutboxMode
+@import org.outboxconnect.diagnosis.internal.sample.*
+@import org.outboxconnect.diagnosis.internal.status.*
+@import org.outboxconnect.diagnosis.internal.watch.OutboxMode
 @param ServerOutbox outbox
 @param Overview page
 !{OutboxSample sample = outbox.outbox().sample();}

@@ -1,5 +1,5 @@
-@import org.outboxconnect.monitor.forecast.Forecast
-@import org.outboxconnect.monitor.status.Human
+@import org.outboxconnect.diagnosis.internal.forecast.Forecast
+@import org.outboxconnect.diagnosis.internal.status.Human
 @param Forecast forecast
 @param boolean limited
 !{Double end = forecast.timeToExhaustionSeconds();}

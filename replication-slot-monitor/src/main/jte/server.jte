@@ -1,5 +1,5 @@
-@import org.outboxconnect.monitor.sample.*
-@import org.outboxconnect.monitor.status.*
+@import org.outboxconnect.diagnosis.internal.sample.*
+@import org.outboxconnect.diagnosis.internal.status.*
 @param ServerStatus server
 @param Overview page
 !{Look look = server.look();}

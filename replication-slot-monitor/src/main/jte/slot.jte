@@ -1,7 +1,7 @@
 @import java.time.Instant
 @import java.util.stream.Collectors
-@import org.outboxconnect.monitor.sample.WalStatus
-@import org.outboxconnect.monitor.status.*
+@import org.outboxconnect.diagnosis.internal.sample.WalStatus
+@import org.outboxconnect.diagnosis.internal.status.*
 @param SlotStatus slot
 @param Instant now
 !{var assessment = slot.assessment();}

@@ -1,6 +1,6 @@
 @import java.util.List
-@import org.outboxconnect.monitor.sample.*
-@import org.outboxconnect.monitor.status.*
+@import org.outboxconnect.diagnosis.internal.sample.*
+@import org.outboxconnect.diagnosis.internal.status.*
 @param Overview page
 !{MonitorStatus status = page.status;}
 !{Level level = page.level();}

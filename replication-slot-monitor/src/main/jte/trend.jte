@@ -1,5 +1,5 @@
 @import java.util.List
-@import org.outboxconnect.monitor.status.Human
+@import org.outboxconnect.diagnosis.internal.status.Human
 @param Trend trend
 !{String past = trend.coordinates(trend.points());}
 !{String now = trend.coordinates(List.of(trend.last()));}

@@ -4,7 +4,7 @@ import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.UnaryOperator;
-import org.outboxconnect.monitor.verdict.Thresholds;
+import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 
 /** The usual thresholds with one of them changed, chosen by its name. */
 public final class ChangedThresholds {

@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.Properties;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import org.outboxconnect.monitor.sample.Lsn;
+import org.outboxconnect.diagnosis.internal.sample.Lsn;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 import org.postgresql.PGConnection;

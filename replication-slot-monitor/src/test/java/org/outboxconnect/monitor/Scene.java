@@ -5,14 +5,14 @@ import java.time.Instant;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import org.outboxconnect.monitor.forecast.Limits;
-import org.outboxconnect.monitor.history.ServerHistory;
-import org.outboxconnect.monitor.verdict.Assessor;
-import org.outboxconnect.monitor.verdict.Severity;
-import org.outboxconnect.monitor.verdict.SlotAssessment;
-import org.outboxconnect.monitor.verdict.Thresholds;
-import org.outboxconnect.monitor.verdict.Verdict;
-import org.outboxconnect.monitor.watch.Expectations;
+import org.outboxconnect.diagnosis.internal.forecast.Limits;
+import org.outboxconnect.diagnosis.internal.history.ServerHistory;
+import org.outboxconnect.diagnosis.internal.rules.Assessor;
+import org.outboxconnect.diagnosis.internal.rules.Severity;
+import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
+import org.outboxconnect.diagnosis.internal.rules.Thresholds;
+import org.outboxconnect.diagnosis.internal.rules.Verdict;
+import org.outboxconnect.diagnosis.internal.watch.Expectations;
 
 /** A slot watched over hours, a look every 15 seconds of a clock that nobody waits for. */
 public final class Scene {

@@ -3,9 +3,9 @@ package org.outboxconnect.monitor;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import org.outboxconnect.monitor.forecast.Limits;
-import org.outboxconnect.monitor.verdict.Thresholds;
-import org.outboxconnect.monitor.watch.OutboxMode;
+import org.outboxconnect.diagnosis.internal.forecast.Limits;
+import org.outboxconnect.diagnosis.internal.rules.Thresholds;
+import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 
 /**
  * What a {@link Stage} looks with.

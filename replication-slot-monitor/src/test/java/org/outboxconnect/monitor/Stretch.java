@@ -6,14 +6,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
-import org.outboxconnect.monitor.sample.Archiver;
-import org.outboxconnect.monitor.sample.Checkpoint;
-import org.outboxconnect.monitor.sample.OpenTransactions;
-import org.outboxconnect.monitor.sample.OpenTransactions.Oldest;
-import org.outboxconnect.monitor.sample.Reading;
-import org.outboxconnect.monitor.sample.ServerSample;
-import org.outboxconnect.monitor.sample.SlotSample;
-import org.outboxconnect.monitor.sample.Surroundings;
+import org.outboxconnect.diagnosis.internal.sample.Archiver;
+import org.outboxconnect.diagnosis.internal.sample.Checkpoint;
+import org.outboxconnect.diagnosis.internal.sample.OpenTransactions;
+import org.outboxconnect.diagnosis.internal.sample.OpenTransactions.Oldest;
+import org.outboxconnect.diagnosis.internal.sample.Reading;
+import org.outboxconnect.diagnosis.internal.sample.ServerSample;
+import org.outboxconnect.diagnosis.internal.sample.SlotSample;
+import org.outboxconnect.diagnosis.internal.sample.Surroundings;
 
 /**
  * Tells the ages of a real server in the test's time. Between two looks lie 15 seconds of that time

@@ -5,7 +5,7 @@ import java.util.List;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
-import org.outboxconnect.monitor.watch.ServerAccess;
+import org.outboxconnect.diagnosis.internal.watch.ServerAccess;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.WorkFolder;
 

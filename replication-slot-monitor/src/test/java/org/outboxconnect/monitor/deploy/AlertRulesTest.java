@@ -16,9 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.monitor.deploy.RuleFiles.Alert;
-import org.outboxconnect.monitor.verdict.FindingKind;
-import org.outboxconnect.monitor.verdict.Severity;
 
 /** Holds alert rules, their tests, their pages and the exported metrics together. */
 class AlertRulesTest {

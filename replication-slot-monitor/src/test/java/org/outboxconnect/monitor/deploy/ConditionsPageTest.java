@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.outboxconnect.monitor.verdict.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 
 /** Generates the table of conditions in Troubleshooting from {@link FindingKind}. */
 class ConditionsPageTest {

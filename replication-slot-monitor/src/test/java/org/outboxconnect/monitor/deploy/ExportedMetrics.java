@@ -17,10 +17,10 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.outboxconnect.monitor.alert.Alerts;
-import org.outboxconnect.monitor.config.WebhookConfig;
-import org.outboxconnect.monitor.config.WebhookConfig.Format;
-import org.outboxconnect.monitor.verdict.Severity;
+import org.outboxconnect.diagnosis.internal.rules.Severity;
+import org.outboxconnect.monitor.internal.alert.Alerts;
+import org.outboxconnect.monitor.internal.config.WebhookConfig;
+import org.outboxconnect.monitor.internal.config.WebhookConfig.Format;
 
 /** The names of what the monitor exports, and of what an expression asks for. */
 final class ExportedMetrics {

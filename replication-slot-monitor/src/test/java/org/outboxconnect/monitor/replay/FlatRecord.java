@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import org.outboxconnect.monitor.sample.Discovery;
-import org.outboxconnect.monitor.sample.Lsn;
-import org.outboxconnect.monitor.sample.Reading;
+import org.outboxconnect.diagnosis.internal.sample.Discovery;
+import org.outboxconnect.diagnosis.internal.sample.Lsn;
+import org.outboxconnect.diagnosis.internal.sample.Reading;
 
 /**
  * A tree of records as texts by their paths, and back. It knows the types that samples are made of;

@@ -6,13 +6,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 import org.outboxconnect.monitor.Consumer;
 import org.outboxconnect.monitor.Consumer.Manner;
 import org.outboxconnect.monitor.Scene;
 import org.outboxconnect.monitor.Sql;
 import org.outboxconnect.monitor.Stage;
 import org.outboxconnect.monitor.StagePlan;
-import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 

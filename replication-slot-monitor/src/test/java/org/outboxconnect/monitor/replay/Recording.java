@@ -8,7 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.outboxconnect.monitor.sample.ServerSample;
+import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 
 /**
  * Samples in scenes, as lines of a text file: of each sample only what differs from the one before,

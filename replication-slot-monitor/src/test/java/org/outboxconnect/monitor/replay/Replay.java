@@ -6,14 +6,14 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import org.outboxconnect.diagnosis.internal.forecast.Limits;
+import org.outboxconnect.diagnosis.internal.history.ServerHistory;
+import org.outboxconnect.diagnosis.internal.rules.Assessor;
+import org.outboxconnect.diagnosis.internal.rules.Judgement;
+import org.outboxconnect.diagnosis.internal.rules.Severity;
+import org.outboxconnect.diagnosis.internal.rules.Thresholds;
+import org.outboxconnect.diagnosis.internal.watch.Expectations;
 import org.outboxconnect.monitor.Look;
-import org.outboxconnect.monitor.forecast.Limits;
-import org.outboxconnect.monitor.history.ServerHistory;
-import org.outboxconnect.monitor.verdict.Assessor;
-import org.outboxconnect.monitor.verdict.Judgement;
-import org.outboxconnect.monitor.verdict.Severity;
-import org.outboxconnect.monitor.verdict.Thresholds;
-import org.outboxconnect.monitor.watch.Expectations;
 
 /** Plays the recording to the core: what is said in which scene. */
 final class Replay {

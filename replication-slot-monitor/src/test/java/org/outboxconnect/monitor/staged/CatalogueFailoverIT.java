@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.diagnosis.internal.history.ServerHistory;
+import org.outboxconnect.diagnosis.internal.rules.Severity;
+import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
+import org.outboxconnect.diagnosis.internal.rules.Verdict;
+import org.outboxconnect.diagnosis.internal.sample.Lsn;
 import org.outboxconnect.monitor.Sql;
 import org.outboxconnect.monitor.StagePlan;
-import org.outboxconnect.monitor.history.ServerHistory;
-import org.outboxconnect.monitor.sample.Lsn;
-import org.outboxconnect.monitor.verdict.Severity;
-import org.outboxconnect.monitor.verdict.SlotAssessment;
-import org.outboxconnect.monitor.verdict.Verdict;
 
 /** A failover to a standby that has no copy of the slot. */
 @OnServers

@@ -9,14 +9,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.diagnosis.internal.forecast.Limit;
+import org.outboxconnect.diagnosis.internal.rules.Severity;
+import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
+import org.outboxconnect.diagnosis.internal.rules.Verdict;
+import org.outboxconnect.diagnosis.internal.sample.WalStatus;
 import org.outboxconnect.monitor.Consumer;
 import org.outboxconnect.monitor.Consumer.Manner;
 import org.outboxconnect.monitor.Sql;
-import org.outboxconnect.monitor.forecast.Limit;
-import org.outboxconnect.monitor.sample.WalStatus;
-import org.outboxconnect.monitor.verdict.Severity;
-import org.outboxconnect.monitor.verdict.SlotAssessment;
-import org.outboxconnect.monitor.verdict.Verdict;
 import org.outboxconnect.stack.process.Wait;
 
 /** What only new servers do or show: PostgreSQL 18. */

@@ -8,15 +8,15 @@ import java.sql.SQLException;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.diagnosis.internal.forecast.Limit;
+import org.outboxconnect.diagnosis.internal.forecast.Limits;
+import org.outboxconnect.diagnosis.internal.rules.Severity;
+import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
+import org.outboxconnect.diagnosis.internal.rules.Verdict;
 import org.outboxconnect.monitor.Consumer;
 import org.outboxconnect.monitor.Consumer.Manner;
 import org.outboxconnect.monitor.Sql;
 import org.outboxconnect.monitor.StagePlan;
-import org.outboxconnect.monitor.forecast.Limit;
-import org.outboxconnect.monitor.forecast.Limits;
-import org.outboxconnect.monitor.verdict.Severity;
-import org.outboxconnect.monitor.verdict.SlotAssessment;
-import org.outboxconnect.monitor.verdict.Verdict;
 
 /** Nobody consumes. */
 @Tag("extended")

@@ -6,14 +6,14 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.diagnosis.internal.rules.Severity;
+import org.outboxconnect.diagnosis.internal.rules.Verdict;
+import org.outboxconnect.diagnosis.internal.sample.Lsn;
+import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.monitor.Consumer;
 import org.outboxconnect.monitor.Consumer.Manner;
 import org.outboxconnect.monitor.Sql;
 import org.outboxconnect.monitor.StagePlan;
-import org.outboxconnect.monitor.sample.Lsn;
-import org.outboxconnect.monitor.verdict.Severity;
-import org.outboxconnect.monitor.verdict.Verdict;
-import org.outboxconnect.monitor.watch.OutboxMode;
 import org.outboxconnect.stack.process.Wait;
 
 /** Beside the catalogue: a consumer that is slow, or catches up, and what can't be told. */

@@ -3,11 +3,11 @@ package org.outboxconnect.monitor.staged;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.TestInfo;
+import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
+import org.outboxconnect.diagnosis.internal.sample.ConnectSample.Task;
+import org.outboxconnect.diagnosis.internal.sample.Lsn;
 import org.outboxconnect.monitor.Stage;
 import org.outboxconnect.monitor.StagePlan;
-import org.outboxconnect.monitor.sample.ConnectSample;
-import org.outboxconnect.monitor.sample.ConnectSample.Task;
-import org.outboxconnect.monitor.sample.Lsn;
 
 /** A server on which the cases of the catalogue are staged. */
 abstract class CatalogueServer extends StagedServer {

@@ -9,15 +9,15 @@ import java.time.Duration;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.diagnosis.internal.rules.Severity;
+import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
+import org.outboxconnect.diagnosis.internal.rules.Verdict;
+import org.outboxconnect.diagnosis.internal.sample.Lsn;
+import org.outboxconnect.diagnosis.internal.sample.WalStatus;
 import org.outboxconnect.monitor.Consumer;
 import org.outboxconnect.monitor.Consumer.Manner;
 import org.outboxconnect.monitor.Sql;
 import org.outboxconnect.monitor.StagePlan;
-import org.outboxconnect.monitor.sample.Lsn;
-import org.outboxconnect.monitor.sample.WalStatus;
-import org.outboxconnect.monitor.verdict.Severity;
-import org.outboxconnect.monitor.verdict.SlotAssessment;
-import org.outboxconnect.monitor.verdict.Verdict;
 import org.outboxconnect.stack.process.Wait;
 
 /** Lost slots, silent gaps, horizons, publications, and what Kafka Connect has given up. */

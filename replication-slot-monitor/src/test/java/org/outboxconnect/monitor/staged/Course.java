@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.time.Instant;
+import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
 import org.outboxconnect.monitor.Scene;
 import org.outboxconnect.monitor.Stage;
-import org.outboxconnect.monitor.verdict.SlotAssessment;
 
 /**
  * The course of one case: a look before the fault, then a look every 15 seconds until the verdict

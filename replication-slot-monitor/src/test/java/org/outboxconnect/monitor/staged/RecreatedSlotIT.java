@@ -1,8 +1,8 @@
 package org.outboxconnect.monitor.staged;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.outboxconnect.diagnosis.internal.rules.Severity.CRITICAL;
 import static org.outboxconnect.monitor.Scene.says;
-import static org.outboxconnect.monitor.verdict.Severity.CRITICAL;
 
 import java.sql.Connection;
 import java.time.Duration;
@@ -10,13 +10,13 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
+import org.outboxconnect.diagnosis.internal.rules.Thresholds;
+import org.outboxconnect.diagnosis.internal.rules.Verdict;
 import org.outboxconnect.monitor.Consumer;
 import org.outboxconnect.monitor.Consumer.Manner;
 import org.outboxconnect.monitor.Sql;
 import org.outboxconnect.monitor.Stage;
-import org.outboxconnect.monitor.verdict.SlotAssessment;
-import org.outboxconnect.monitor.verdict.Thresholds;
-import org.outboxconnect.monitor.verdict.Verdict;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;

@@ -1,20 +1,20 @@
 package org.outboxconnect.monitor.staged;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.outboxconnect.diagnosis.internal.rules.Severity.OK;
+import static org.outboxconnect.diagnosis.internal.rules.Severity.WARNING;
 import static org.outboxconnect.monitor.Scene.says;
-import static org.outboxconnect.monitor.verdict.Severity.OK;
-import static org.outboxconnect.monitor.verdict.Severity.WARNING;
 
 import java.sql.SQLException;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
+import org.outboxconnect.diagnosis.internal.rules.Thresholds;
+import org.outboxconnect.diagnosis.internal.rules.Verdict;
 import org.outboxconnect.monitor.Consumer;
 import org.outboxconnect.monitor.Consumer.Manner;
 import org.outboxconnect.monitor.Sql;
 import org.outboxconnect.monitor.Stage;
-import org.outboxconnect.monitor.verdict.SlotAssessment;
-import org.outboxconnect.monitor.verdict.Thresholds;
-import org.outboxconnect.monitor.verdict.Verdict;
 
 /** Slots that are well, or soon are not, on a real server, and what the core says of them. */
 abstract class StagedSlotsIT extends StagedServer {

@@ -5,16 +5,17 @@ import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Map;
-import org.outboxconnect.monitor.alert.Alerts;
-import org.outboxconnect.monitor.config.ConfigLoader;
-import org.outboxconnect.monitor.config.MonitorConfig;
-import org.outboxconnect.monitor.http.MonitorServer;
-import org.outboxconnect.monitor.run.Monitor;
-import org.outboxconnect.monitor.status.MonitorStatus;
-import org.outboxconnect.monitor.status.ServerStatus;
-import org.outboxconnect.monitor.verdict.Thresholds;
+import org.outboxconnect.diagnosis.internal.rules.Thresholds;
+import org.outboxconnect.diagnosis.internal.status.MonitorStatus;
+import org.outboxconnect.diagnosis.internal.status.ServerStatus;
+import org.outboxconnect.monitor.internal.alert.Alerts;
+import org.outboxconnect.monitor.internal.command.Main;
+import org.outboxconnect.monitor.internal.config.ConfigLoader;
+import org.outboxconnect.monitor.internal.config.MonitorConfig;
+import org.outboxconnect.monitor.internal.http.MonitorServer;
+import org.outboxconnect.monitor.internal.run.Monitor;
 
-/** Loaded once per version of the monitor, so it may only use released API. */
+/** Loaded once per version of the monitor, so it may only use what all of them have. */
 public final class LiveMonitorAdapter implements LiveMonitor {
 
   @Override
@@ -53,7 +54,7 @@ public final class LiveMonitorAdapter implements LiveMonitor {
     /** The command would start a monitor of its own, which has no history. */
     @Override
     public String checkLine() throws ReflectiveOperationException {
-      Class<?> report = Class.forName("org.outboxconnect.monitor.command.CheckReport");
+      Class<?> report = Class.forName(Main.class.getPackageName() + ".CheckReport");
       Method of =
           report.getDeclaredMethod("of", MonitorStatus.class, Thresholds.class, String.class);
       Method line = report.getDeclaredMethod("line");

@@ -9,14 +9,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
-import org.outboxconnect.monitor.config.ConfigLoader;
-import org.outboxconnect.monitor.history.HistoryFile;
-import org.outboxconnect.monitor.history.ServerHistory;
-import org.outboxconnect.monitor.history.SlotHistory;
-import org.outboxconnect.monitor.probe.ServerPoller;
-import org.outboxconnect.monitor.watch.ServerAccess;
+import org.outboxconnect.diagnosis.internal.history.HistoryFile;
+import org.outboxconnect.diagnosis.internal.history.ServerHistory;
+import org.outboxconnect.diagnosis.internal.history.SlotHistory;
+import org.outboxconnect.diagnosis.internal.observe.ServerPoller;
+import org.outboxconnect.diagnosis.internal.watch.ServerAccess;
+import org.outboxconnect.monitor.internal.config.ConfigLoader;
 
-/** Loaded once per version of the monitor, so it may only use released API. */
+/** Loaded once per version of the monitor, so it may only use what all of them have. */
 public final class MonitorAdapter implements Monitor {
 
   private final ServerHistory recorded = new ServerHistory();

@@ -2,6 +2,7 @@ package org.outboxconnect.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -15,6 +16,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.jar.Attributes;
+import java.util.jar.JarFile;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.outboxconnect.stack.process.ChildProcess;
@@ -92,8 +95,7 @@ final class MonitorFiles {
             "OUTBOX_MONITOR_SERVERS_0_PASSWORD_FILE",
             Files.writeString(folder.resolve("password"), Database.PASSWORD).toString());
     List<String> command =
-        JavaCommand.of(jar.toAbsolutePath().toString(), "org.outboxconnect.monitor.command.Main")
-            .arguments("run");
+        JavaCommand.of(jar.toAbsolutePath().toString(), mainClass(jar)).arguments("run");
     HttpClient http = HttpClient.newHttpClient();
     HttpRequest request =
         HttpRequest.newBuilder(URI.create("http://" + address + "/metrics")).build();
@@ -109,6 +111,12 @@ final class MonitorFiles {
       String result = metrics.call();
       monitor.stop(UpgradeIT.TIMEOUT); // saves the history
       return result;
+    }
+  }
+
+  private static String mainClass(Path jar) throws IOException {
+    try (JarFile file = new JarFile(jar.toFile())) {
+      return file.getManifest().getMainAttributes().getValue(Attributes.Name.MAIN_CLASS);
     }
   }
 }

@@ -2,7 +2,11 @@ package org.outboxconnect.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
@@ -11,6 +15,8 @@ import java.util.Collections;
 import java.util.Enumeration;
 import java.util.List;
 import java.util.regex.Pattern;
+import javassist.ClassMap;
+import javassist.bytecode.ClassFile;
 
 /**
  * Runs the test classes named {@code XAdapter} against released jars. Product classes and resources
@@ -55,7 +61,23 @@ final class ReleasedClassLoader extends URLClassLoader {
     }
     synchronized (getClassLoadingLock(name)) {
       Class<?> loaded = findLoadedClass(name);
-      return loaded != null ? loaded : findClass(name);
+      if (loaded != null) {
+        return loaded;
+      }
+      return product ? findClass(name) : defineAdapter(name);
+    }
+  }
+
+  /** Links an adapter to the names that the product's classes have in the release. */
+  private Class<?> defineAdapter(String name) throws ClassNotFoundException {
+    try (InputStream in = findResource(name.replace('.', '/') + ".class").openStream()) {
+      ClassFile adapter = new ClassFile(new DataInputStream(in));
+      adapter.renameClass(new ReleasedNames());
+      ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+      adapter.write(new DataOutputStream(bytes));
+      return defineClass(name, bytes.toByteArray(), 0, bytes.size());
+    } catch (IOException e) {
+      throw new ClassNotFoundException(name, e);
     }
   }
 
@@ -73,6 +95,23 @@ final class ReleasedClassLoader extends URLClassLoader {
         .filter(url -> !IN_PRODUCT_JAR.matcher(url.toString()).find())
         .forEach(found::add);
     return Collections.enumeration(found);
+  }
+
+  /** Gives the released name of a class that is in another package today, or null for any other. */
+  @SuppressWarnings("serial")
+  private final class ReleasedNames extends ClassMap {
+    @Override
+    public String get(Object jvmName) {
+      String current = jvmName.toString();
+      if (!current.startsWith("org/outboxconnect/") || findResource(current + ".class") != null) {
+        return null;
+      }
+      return current
+          .replace("/diagnosis/internal/observe/", "/monitor/probe/")
+          .replace("/diagnosis/internal/rules/", "/monitor/verdict/")
+          .replace("/diagnosis/internal/", "/monitor/")
+          .replace("/monitor/internal/", "/monitor/");
+    }
   }
 
   /** Calls the product through API that both the release and the working tree have. */

@@ -3,7 +3,7 @@ package org.outboxconnect.compatibility;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.monitor.verdict.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 
 /** A state of an installation, and what the tools must say about it. */
 final class Situation {

@@ -8,7 +8,7 @@ import static org.outboxconnect.compatibility.Situation.sqlite;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.Stream;
-import org.outboxconnect.monitor.verdict.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 
 /** The situations of {@link DiagnosisAgreementIT}. Times are backdated, so that nothing waits. */
 final class Situations {

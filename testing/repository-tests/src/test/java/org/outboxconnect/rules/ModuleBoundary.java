@@ -33,6 +33,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
   private static final String SQL = "org.outboxconnect.sql..";
   private static final String STORE_ADMIN = "org.outboxconnect.storeadmin..";
   private static final String DOCUMENT = "org.outboxconnect.document..";
+  private static final String DIAGNOSIS = "org.outboxconnect.diagnosis..";
   private static final String JACKSON = "com.fasterxml.jackson..";
   private static final String EVERYTHING = "*..";
 
@@ -144,7 +145,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.outboxconnect.spring..",
               "org.outboxconnect.client..",
               "org.outboxconnect.micrometer..",
-              "org.outboxconnect.monitor..",
+              DIAGNOSIS,
               "org.outboxconnect.mongodb",
               "com.mongodb..",
               "org.outboxconnect.relay",
@@ -210,17 +211,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
           of("libraries/core/database-url", "org.outboxconnect.internal.."),
           of(
               "libraries/core/diagnosis",
-              monitor(
-                  "sample",
-                  "probe",
-                  "history",
-                  "forecast",
-                  "verdict",
-                  "watch",
-                  "thread",
-                  "file",
-                  "status",
-                  "internal"),
+              DIAGNOSIS,
               URLS,
               STORE_ADMIN,
               "org.postgresql..",
@@ -249,7 +240,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.postgresql..",
               "org.snakeyaml.engine..",
               "org.outboxconnect.scan..",
-              "org.outboxconnect.monitor..",
+              DIAGNOSIS,
               "me.tongfei.progressbar..",
               "org.apache.commons.codec.digest..",
               "picocli..",
@@ -261,10 +252,8 @@ record ModuleBoundary(String module, String own, List<String> known) {
           // Kafka is loaded only if there is a client in lib/.
           of(
               "replication-slot-monitor",
-              monitor(
-                  "alert", "canary", "command", "config", "connect", "http", "json", "metrics",
-                  "page", "run"),
               "org.outboxconnect.monitor..",
+              DIAGNOSIS,
               "org.postgresql..",
               "org.outboxconnect.internal..",
               STORE_ADMIN,
@@ -285,12 +274,6 @@ record ModuleBoundary(String module, String own, List<String> known) {
 
   private static ModuleBoundary of(String module, String own, String... known) {
     return new ModuleBoundary(module, own, List.of(known));
-  }
-
-  /** Packages of the monitor. Those that moved to the library have kept their released names. */
-  private static String monitor(String... names) {
-    return String.join(
-        " ", Stream.of(names).map("org.outboxconnect.monitor.%s.."::formatted).toList());
   }
 
   private static ModuleBoundary documentStore(String name, String... sdk) {

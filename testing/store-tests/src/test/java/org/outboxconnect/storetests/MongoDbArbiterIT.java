@@ -75,7 +75,11 @@ class MongoDbArbiterIT {
         "%s/replication-slot-monitor/target/replication-slot-monitor.jar:%s"
             .formatted(System.getProperty("outbox.root"), System.getProperty("java.class.path"));
     return Tools.java(
-        2, Map.of(), "-cp", path, "org.outboxconnect.monitor.command.Main check --url " + url);
+        2,
+        Map.of(),
+        "-cp",
+        path,
+        "org.outboxconnect.monitor.internal.command.Main check --url " + url);
   }
 
   private static String problemOf(StoreAdmin admin) {

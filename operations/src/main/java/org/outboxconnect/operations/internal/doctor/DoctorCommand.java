@@ -6,7 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.monitor.verdict.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;

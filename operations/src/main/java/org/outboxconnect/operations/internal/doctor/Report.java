@@ -10,7 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.outboxconnect.monitor.verdict.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.operations.config.Finding;
 import org.outboxconnect.operations.config.Severity;
 import org.outboxconnect.operations.internal.cli.CommandException;

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
-import org.outboxconnect.monitor.verdict.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Output;
 

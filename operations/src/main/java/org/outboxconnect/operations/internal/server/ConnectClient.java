@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.postgresql.PossibleGap;
-import org.outboxconnect.monitor.internal.connect.RestClient;
-import org.outboxconnect.monitor.internal.connect.TimeLeft;
-import org.outboxconnect.monitor.sample.Reading;
+import org.outboxconnect.diagnosis.internal.connect.RestClient;
+import org.outboxconnect.diagnosis.internal.connect.TimeLeft;
+import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Json;
 

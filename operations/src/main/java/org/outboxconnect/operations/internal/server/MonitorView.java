@@ -13,16 +13,16 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.postgresql.PossibleGap;
-import org.outboxconnect.monitor.internal.Checkup;
-import org.outboxconnect.monitor.sample.Capture;
-import org.outboxconnect.monitor.sample.ConnectSample;
-import org.outboxconnect.monitor.sample.OutboxSample;
-import org.outboxconnect.monitor.sample.Reading;
-import org.outboxconnect.monitor.status.Subject;
-import org.outboxconnect.monitor.verdict.Diagnosis;
-import org.outboxconnect.monitor.verdict.FindingKind;
-import org.outboxconnect.monitor.verdict.Severity;
-import org.outboxconnect.monitor.watch.ServerAccess;
+import org.outboxconnect.diagnosis.internal.checkup.Checkup;
+import org.outboxconnect.diagnosis.internal.rules.Diagnosis;
+import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Severity;
+import org.outboxconnect.diagnosis.internal.sample.Capture;
+import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
+import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
+import org.outboxconnect.diagnosis.internal.sample.Reading;
+import org.outboxconnect.diagnosis.internal.status.Subject;
+import org.outboxconnect.diagnosis.internal.watch.ServerAccess;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.storeadmin.Finding;
@@ -213,7 +213,7 @@ public final class MonitorView {
 
   /** Converts a finding, unless it is about an outbox that is not shown, or is already reported. */
   private Stream<Finding> withSubject(
-      org.outboxconnect.monitor.status.Finding found,
+      org.outboxconnect.diagnosis.internal.status.Finding found,
       List<OutboxSample> shown,
       Collection<Finding> reported) {
     if (isAboutEmptyPublication(found)) {
@@ -234,7 +234,8 @@ public final class MonitorView {
   }
 
   /** Whether the finding is about a one-table connector that has no outbox table left. */
-  private boolean isAboutEmptyPublication(org.outboxconnect.monitor.status.Finding found) {
+  private boolean isAboutEmptyPublication(
+      org.outboxconnect.diagnosis.internal.status.Finding found) {
     return found.kind() == FindingKind.PUBLICATION_WRONG
         && found.subject().type() == Subject.Type.SLOT
         && outboxes(outbox -> isAbout(found, outbox)).isEmpty();
@@ -248,7 +249,7 @@ public final class MonitorView {
   }
 
   private static boolean isAbout(
-      org.outboxconnect.monitor.status.Finding found, OutboxSample outbox) {
+      org.outboxconnect.diagnosis.internal.status.Finding found, OutboxSample outbox) {
     return switch (found.subject().type()) {
       case OUTBOX -> found.outbox() != null && found.outbox().sample().equals(outbox);
       case SLOT -> outbox.slots().contains(found.subject().name());
@@ -297,7 +298,8 @@ public final class MonitorView {
         .anyMatch(cause -> cause.rule().equals(rule) && cause.explains(effect));
   }
 
-  private static Finding convert(org.outboxconnect.monitor.status.Finding found, String table) {
+  private static Finding convert(
+      org.outboxconnect.diagnosis.internal.status.Finding found, String table) {
     return render(
         found.severity() == Severity.CRITICAL,
         table,

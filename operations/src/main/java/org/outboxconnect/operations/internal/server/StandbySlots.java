@@ -9,9 +9,9 @@ import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.internal.standby.StandbyCopy;
 import org.outboxconnect.internal.standby.SynchronousStandbys;
-import org.outboxconnect.monitor.verdict.FindingKind;
 import org.outboxconnect.storeadmin.Finding;
 
 /**

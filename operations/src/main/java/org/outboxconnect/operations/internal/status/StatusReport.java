@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.TerminalText;
-import org.outboxconnect.monitor.verdict.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Output;
 import org.outboxconnect.operations.internal.server.Failing;

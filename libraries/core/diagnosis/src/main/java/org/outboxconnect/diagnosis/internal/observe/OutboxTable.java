@@ -1,0 +1,191 @@
+package org.outboxconnect.diagnosis.internal.observe;
+
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.postgresql.GapNotes;
+import org.outboxconnect.diagnosis.internal.sample.OutboxStatistics;
+import org.outboxconnect.diagnosis.internal.sample.Publication;
+import org.outboxconnect.diagnosis.internal.sample.Reading;
+import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
+import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
+import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
+import org.outboxconnect.schema.internal.admin.PostgresStatus;
+
+/** The queries with which the monitor samples one outbox's table. */
+record OutboxTable(String schema, String table) {
+
+  private static final String PRIVILEGES =
+      "outbox_role('monitor'), or SELECT on created_at, published_at and position";
+
+  /**
+   * A WITH clause that finds the table and its partitions in the catalogs. Its parameters are the
+   * schema and the table name.
+   */
+  private static final String WITH =
+      """
+      WITH root AS (
+        SELECT c.oid FROM pg_catalog.pg_class AS c
+        JOIN pg_catalog.pg_namespace AS n ON n.oid = c.relnamespace
+        WHERE n.nspname = ? AND c.relname = ? AND c.relkind IN ('r', 'p')),
+      outbox AS (
+        SELECT c.oid, c.reltuples, c.relnamespace FROM root
+        JOIN pg_catalog.pg_class AS c
+          ON c.oid = root.oid
+          OR c.oid IN (SELECT inhrelid FROM pg_catalog.pg_inherits WHERE inhparent = root.oid))
+      """;
+
+  private static final String STATISTICS =
+      """
+      SELECT count(*) AS tables, sum(greatest(reltuples, 0))::int8 AS row_count,
+        sum(pg_catalog.pg_stat_get_dead_tuples(oid))::int8 AS dead,
+        sum(pg_catalog.pg_stat_get_tuples_inserted(oid))::int8 AS inserted,
+        sum(pg_catalog.pg_stat_get_tuples_deleted(oid))::int8 AS deleted
+      FROM outbox
+      """;
+
+  private static final String BY_NAME =
+      """
+      p.puballtables
+      OR EXISTS (SELECT FROM pg_catalog.pg_publication_rel AS r
+                 JOIN outbox ON outbox.oid = r.prrelid WHERE r.prpubid = p.oid)
+      """;
+
+  private static final String BY_SCHEMA =
+      """
+      OR EXISTS (SELECT FROM pg_catalog.pg_publication_namespace AS s
+                 JOIN outbox ON outbox.relnamespace = s.pnnspid WHERE s.pnpubid = p.oid)
+      """;
+
+  private static final GatedColumn HAS_TABLE =
+      new GatedColumn("has_table", "bool", Map.of(0, BY_NAME, 150000, BY_NAME + BY_SCHEMA));
+
+  private static final String PUBLICATIONS =
+      "SELECT p.pubname, p.pubinsert, pg_catalog.obj_description(p.oid, 'pg_publication') AS comment, %s FROM pg_catalog.pg_publication AS p";
+
+  /**
+   * Counts the unpublished rows and finds the age of the oldest. The LIMIT is a subquery so that
+   * its value is hidden from the planner, which then prefers to read in the index's order. With a
+   * constant LIMIT, and with statistics from before the backlog arose, the planner would read and
+   * sort every row.
+   */
+  private static final String WAITING =
+      """
+      SELECT count(*) AS waiting, max(age) AS oldest
+      FROM (SELECT extract(epoch FROM clock_timestamp() - created_at)::float8 AS age
+            FROM %s WHERE published_at IS NULL AND "position" >= ? ORDER BY "position" %s LIMIT (SELECT %s)) AS unmarked
+      WHERE age <= ?
+      """;
+
+  OutboxTable(OutboxWatch outbox) {
+    this(outbox.schema(), outbox.table());
+  }
+
+  /**
+   * Reads the table's counters, including those of its partitions. They come from shared memory and
+   * catalogs, so that an ACCESS EXCLUSIVE lock on the table doesn't make the monitor wait.
+   */
+  OutboxStatistics statistics(Session session) throws SQLException {
+    return session.one(WITH + STATISTICS, this::counters, schema, table);
+  }
+
+  private OutboxStatistics counters(Row row) throws SQLException {
+    if (row.number("tables") == 0) {
+      throw new SQLException(
+          "Table [%s.%s] does not exist".formatted(schema, table), SqlState.UNDEFINED_TABLE);
+    }
+    return new OutboxStatistics(
+        row.number("row_count"), row.number("dead"), row.number("inserted"), row.number("deleted"));
+  }
+
+  /**
+   * Reads from the catalogs what a publication publishes of this table. The view
+   * pg_publication_tables has the same information, but is not used because it opens the tables and
+   * so waits for locks.
+   */
+  Publication publication(Session session, String name) throws SQLException {
+    List<Publication> found = publications(session, " WHERE p.pubname = ?", schema, table, name);
+    return found.isEmpty() ? new Publication(name, false, false, false) : found.get(0);
+  }
+
+  /** Reads what each publication of the database publishes of this table. */
+  List<Publication> publications(Session session) throws SQLException {
+    return publications(session, "", schema, table);
+  }
+
+  private static List<Publication> publications(
+      Session session, String condition, Object... parameters) throws SQLException {
+    return session.list(
+        WITH + PUBLICATIONS.formatted(HAS_TABLE.on(session.version())) + condition,
+        row ->
+            new Publication(
+                row.text("pubname"),
+                true,
+                row.flag("pubinsert"),
+                row.flag("has_table"),
+                GapNotes.of(row.textOrNull("comment"))),
+        parameters);
+  }
+
+  /**
+   * Counts the rows whose {@code published_at} is null. The rows are read oldest first, because the
+   * age of the oldest row matters most.
+   *
+   * <p>The monitor uses this method only where a null in {@code published_at} proves that the row
+   * is waiting. That is true of two kinds of outbox. The first kind has a polling relay, which sets
+   * {@code published_at} on each row that it publishes.
+   *
+   * <p>The second kind uses the write mode {@code TRANSIENT} or {@code WAL_MESSAGE}. These modes
+   * normally leave no rows, and {@code outbox_write} sets {@code published_at} even on the row that
+   * it inserts and deletes at once. In such an outbox, a null normally identifies a <i>fallback
+   * row</i>, which is an event that stays in the table because the slot cannot deliver it.
+   *
+   * @param status the outbox's row in {@code outbox_status}; null if no registry lists the outbox
+   */
+  Reading<WaitingRows> unmarked(Session session, @Nullable RelayStatus status) {
+    return session.ask(
+        open -> {
+          long start =
+              status == null
+                  ? Long.MIN_VALUE
+                  : PostgresStatus.firstWaiting(open.connection(), status.home(), quotedName());
+          return waiting(open, start, Duration.ofDays(36_500), "ASC");
+        },
+        PRIVILEGES);
+  }
+
+  /**
+   * Counts the rows that the CDC relay has yet to publish. With CDC, {@code published_at} is set
+   * only some time after a row was published, so a null in that column does not prove that the row
+   * is waiting. {@code lag} is the age of the oldest WAL that the relay has not confirmed to its
+   * slot. A row that is older than {@code lag} is taken to be published, and is not counted.
+   */
+  Reading<WaitingRows> behindSlot(Session session, Duration lag) {
+    return session.ask(open -> waiting(open, Long.MIN_VALUE, lag, "DESC"), PRIVILEGES);
+  }
+
+  /**
+   * Counts the rows that are not known to be published, up to {@link WaitingRows#LIMIT}, using the
+   * index of unpublished rows. If the table is locked, the query fails after {@code lock_timeout}.
+   */
+  private WaitingRows waiting(Session session, long start, Duration youngerThan, String order)
+      throws SQLException {
+    Session.Reader<WaitingRows> reader =
+        row -> new WaitingRows(row.number("waiting"), row.age("oldest"));
+    return session.one(waitingQuery(order), reader, start, youngerThan.toMillis() / 1e3);
+  }
+
+  String waitingQuery(String order) {
+    return WAITING.formatted(quotedName(), order, WaitingRows.LIMIT);
+  }
+
+  String quotedName() {
+    return quoted(schema) + "." + quoted(table);
+  }
+
+  private static String quoted(String identifier) {
+    return '"' + identifier.replace("\"", "\"\"") + '"';
+  }
+}

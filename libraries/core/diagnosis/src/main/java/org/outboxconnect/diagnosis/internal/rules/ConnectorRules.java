@@ -1,0 +1,294 @@
+package org.outboxconnect.diagnosis.internal.rules;
+
+import static org.outboxconnect.diagnosis.internal.rules.Situation.reached;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.diagnosis.internal.sample.Capture;
+import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
+import org.outboxconnect.diagnosis.internal.sample.Reading;
+import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
+
+/**
+ * The monitor's rules that use what Kafka Connect reports about a connector. They detect faults of
+ * the connector itself, and mismatches between the connector and its slot.
+ */
+public final class ConnectorRules {
+
+  /**
+   * How long the monitor keeps reporting that events may have been skipped. The finding expires
+   * after this time, because the monitor cannot detect whether an operator has resent the events.
+   */
+  private static final Duration REMEMBERED = Duration.ofHours(1);
+
+  static final String WRITE_AGAIN =
+      "Write the lost transient and WAL-message events again (docs/operations/slot-recovery.md#what-can-still-be-lost)";
+
+  private static final String NOT_PUBLISHED = "Events are not being published";
+
+  private ConnectorRules() {}
+
+  /**
+   * The path of a connector in Kafka Connect's REST API, with a placeholder for the name if the
+   * connector is unknown.
+   */
+  public static String path(@Nullable ConnectSample connector) {
+    return ConnectorModel.path(connector == null ? "NAME" : connector.connector());
+  }
+
+  /** Describes a connector that has failed, or that has a failed task. */
+  public static Diagnosis failure(ConnectSample connector) {
+    Commands commands = Commands.UNKNOWN.of(connector);
+    return Diagnosis.of(
+        FindingKind.TASK_FAILED,
+        Severity.CRITICAL,
+        NOT_PUBLISHED + ": " + reasonOfFailure(connector),
+        commands.request("Read the task's trace", "GET", "/status"),
+        "Fix the cause; a guard violation names the event and the rule",
+        commands.restart("Restart the connector and its tasks"));
+  }
+
+  private static String reasonOfFailure(ConnectSample connector) {
+    String failure = connector.failure();
+    return "connector [%s] has failed%s"
+        .formatted(
+            connector.connector(), failure == null ? "" : ": " + failure.replaceFirst("\\.$", ""));
+  }
+
+  /**
+   * Describes an outbox that nothing reads, and whose connector does not exist.
+   *
+   * @param name the connector's name; null if unknown
+   * @param worker the URL of Kafka Connect
+   * @param outbox the outbox's status; null in the one-table setup
+   */
+  public static Diagnosis missing(
+      @Nullable String name, String worker, @Nullable RelayStatus outbox, Commands commands) {
+    return Diagnosis.of(
+        FindingKind.CONNECTOR_MISSING,
+        Severity.WARNING,
+        "Events are not being published: nothing reads the outbox, and Kafka Connect has no connector "
+            + (name == null ? "for this database" : "[" + name + "]"),
+        outbox == null
+            ? "Create the connector again from your copy of %s; it continues with the waiting events"
+                .formatted(OneTableAdvice.PRESET)
+            : outbox.home().isEmpty()
+                ? "Create the connector again (docs/guides/connectors.md)"
+                : "Create the connector again; it continues with the waiting events. Add --bootstrap-server and the options that it had, such as --topic-pattern, --preset and --set: "
+                    + commands.install(outbox, name, worker),
+        "If Strimzi or a pipeline deploys the connector, deploy it there instead");
+  }
+
+  /**
+   * Diagnoses the faults that Kafka Connect's response alone reveals, without any data about the
+   * slot.
+   */
+  public static Optional<Diagnosis> state(Reading<ConnectSample> reading) {
+    ConnectSample sample = reading.value().orElse(null);
+    if (sample == null) {
+      return OutboxRules.when(
+          reading.hasFailed(),
+          FindingKind.CONNECT_UNREACHABLE,
+          Severity.INFO,
+          "The connector's state is unknown: " + reading.explanation(),
+          "Check the worker, and the URL, login and connector name that the monitor uses");
+    }
+    return OutboxRules.when(
+            sample.state().matches("PAUSED|STOPPED"),
+            FindingKind.CONNECTOR_STOPPED,
+            Severity.WARNING,
+            "Events are not being published: connector [%s] is %s"
+                .formatted(sample.connector(), sample.state()),
+            Commands.UNKNOWN
+                .of(sample)
+                .request(
+                    "Unless a recovery or maintenance is in progress, resume it", "PUT", "/resume"))
+        .or(() -> Optional.of(sample).filter(ConnectSample::hasFailed).map(ConnectorRules::failure))
+        .or(() -> unassigned(sample));
+  }
+
+  /** Diagnoses a connector that no worker runs. Its tasks may still be running. */
+  private static Optional<Diagnosis> unassigned(ConnectSample connector) {
+    return OutboxRules.when(
+        connector.state().equals("UNASSIGNED"),
+        FindingKind.CONNECTOR_STOPPED,
+        Severity.WARNING,
+        "Events may not be published: connector [%s] is UNASSIGNED, so no worker runs it"
+            .formatted(connector.connector()),
+        "Start any worker that is down. Otherwise Connect reassigns the connector after scheduled.rebalance.max.delay.ms, five minutes by default",
+        Commands.UNKNOWN.of(connector).restart("If it stays unassigned, restart it"));
+  }
+
+  static Optional<Judgement> failed(Situation now) {
+    return now.connector()
+        .filter(ConnectSample::hasFailed)
+        .flatMap(
+            connector -> {
+              Diagnosis failure = failure(connector);
+              return now.draft(failure.kind(), failure.severity())
+                  .count(
+                      "failed_tasks",
+                      connector.tasks().stream().filter(ConnectSample.Task::isFailed).count())
+                  .because(NOT_PUBLISHED, reasonOfFailure(connector))
+                  .doing(failure.actions().toArray(String[]::new));
+            });
+  }
+
+  /**
+   * Detects that events may have been skipped, because the slot is ahead of Connect's offsets or
+   * was recreated.
+   *
+   * <p>A connector confirms to its slot only the offsets that Connect has stored. If the slot is
+   * ahead of those offsets, then either the slot was recreated or someone has changed the offsets.
+   *
+   * <p>However, the slot stops being ahead as soon as the connector stores newer offsets. After
+   * that, the only sign of a recreated slot is that PostgreSQL's decoding statistics for the slot
+   * have started over. This rule therefore reports that sign too.
+   */
+  static Optional<Judgement> gap(Situation now) {
+    Duration ahead = now.history().aheadOfConnect();
+    Judgement.Draft draft = now.draft(FindingKind.GAP, Severity.CRITICAL);
+    Optional<Duration> recreated =
+        now.history()
+            .sinceMadeAnew()
+            .filter(age -> !reached(age, REMEMBERED) && !isNamedAsGap(now, age));
+    if (now.history().looks() >= 2
+        && !ahead.isZero()
+        && reached(ahead, now.limits().gapFor())
+        && now.connector().isPresent()
+        && !now.mayBeSpilled()) {
+      draft
+          .seconds("ahead", ahead)
+          .because(
+              "Events may have been skipped",
+              "the slot is ahead of the offsets of connector [%s], so the slot was recreated or the offsets were changed"
+                  .formatted(now.connector().get().connector()));
+    } else if (recreated.isPresent()) {
+      draft
+          .seconds("made_anew", recreated.get())
+          .because(
+              "Events may have been skipped",
+              "the slot was dropped and recreated. This alert clears after one hour or a monitor restart"
+                  + (now.isOneTable() ? ", or when you acknowledge the gap" : ""));
+    } else {
+      return Optional.empty();
+    }
+    return draft.doing(
+        "Do not drop the slot: it holds the events written since then",
+        "Repair the offsets and resend the unpublished rows with " + now.recover(),
+        WRITE_AGAIN);
+  }
+
+  /**
+   * Whether a one-table setup already reports a possible gap, or has had its gaps acknowledged
+   * since the slot was recreated.
+   */
+  private static boolean isNamedAsGap(Situation now, Duration sinceRecreation) {
+    Instant recreated = now.server().takenAt().minus(sinceRecreation);
+    return now.outboxes().stream()
+        .anyMatch(
+            outbox ->
+                outbox.gap() != null || outbox.notes().acknowledgedUntil().isAfter(recreated));
+  }
+
+  /**
+   * Detects a connector whose offset is beyond the end of WAL. That can happen after a restore or a
+   * failover that has lost WAL.
+   *
+   * <p>Debezium's PostgresConnector discards every change below its offset, so it silently skips
+   * new events. For that connector, the finding stays for {@link #REMEMBERED} after the offset was
+   * last seen beyond the end of WAL. OutboxCdcSource resumes from the slot's position instead, so
+   * it is reported only while the offset is beyond the end of WAL and nothing reads the slot.
+   * OneTableOutboxSource is never reported, because it continues and records a possible gap.
+   */
+  static Optional<Judgement> offsetBeyondWal(Situation now) {
+    Optional<Duration> since = now.history().sinceOffsetBeyondWal();
+    return now.connector()
+        .filter(connector -> !connector.startsAtSlot())
+        .filter(
+            connector ->
+                since
+                    .filter(
+                        age ->
+                            connector.capture() == null
+                                ? age.isZero() && !now.isActive()
+                                : !reached(age, REMEMBERED))
+                    .isPresent())
+        .flatMap(
+            connector ->
+                now.draft(FindingKind.OFFSET_BEYOND_WAL, Severity.CRITICAL)
+                    .because(
+                        connector.capture() == null
+                            ? "Events are not being published"
+                            : "Events are being skipped silently",
+                        "the offset of connector [%s] %s beyond the end of WAL, as after a restore or a failover that lost WAL"
+                            .formatted(
+                                connector.connector(), since.orElseThrow().isZero() ? "is" : "was"))
+                    .doing(
+                        now.commands().request("Stop the connector now", "PUT", "/stop"),
+                        "Check that it names the right server, then reset its offset and resume it with "
+                            + now.recover(),
+                        WRITE_AGAIN));
+  }
+
+  /**
+   * Detects a connector whose settings filter out an outbox's events. The connector still confirms
+   * the WAL of those events, so the slot looks healthy although the events are never published.
+   */
+  static Optional<Judgement> skipsOutbox(Situation now) {
+    ConnectSample connector = now.connector().orElse(null);
+    Capture capture = connector == null ? null : connector.capture();
+    if (connector == null || capture == null) {
+      return Optional.empty();
+    }
+    return now.outboxes().stream()
+        .flatMap(
+            outbox ->
+                capture
+                    .excluding(outbox)
+                    .flatMap(
+                        setting ->
+                            now.draft(FindingKind.CONNECTOR_SKIPS_OUTBOX, Severity.CRITICAL)
+                                .because(
+                                    "Events of %s.%s are being skipped silently"
+                                        .formatted(outbox.watch().schema(), outbox.watch().table()),
+                                    "connector [%s] has %s"
+                                        .formatted(connector.connector(), setting))
+                                .doing(
+                                    now.commands()
+                                        .request(
+                                            "Stop the connector now, so that the slot keeps new events",
+                                            "PUT",
+                                            "/stop"),
+                                    "Correct that setting as in connector-configs/outbox-debezium.json, then resume it with "
+                                        + now.recover(),
+                                    WRITE_AGAIN))
+                    .stream())
+        .findFirst();
+  }
+
+  static Optional<Judgement> shared(Situation now) {
+    return now.connector()
+        .filter(connector -> !connector.rivals().isEmpty())
+        .flatMap(
+            connector ->
+                now.draft(FindingKind.SLOT_SHARED, Severity.WARNING)
+                    .count("connectors", connector.rivals().size() + 1L)
+                    .because(
+                        "Events may go to the wrong topics",
+                        "connectors [%s] and [%s] use the same slot, and each event reaches only one of them"
+                            .formatted(
+                                connector.connector(),
+                                connector.rivals().stream()
+                                    .sorted()
+                                    .collect(Collectors.joining(", "))))
+                    .doing(
+                        "Stop each connector that does not own the slot",
+                        "Give each of the others its own slot.name and publication.name",
+                        "Find the events that went to the wrong topics, and write them again"));
+  }
+}

@@ -1,0 +1,154 @@
+package org.outboxconnect.diagnosis.internal.rules;
+
+import static org.outboxconnect.contract.internal.TerminalText.shellWord;
+import static org.outboxconnect.diagnosis.internal.rules.FindingKind.EVENTS_PARKED;
+import static org.outboxconnect.diagnosis.internal.rules.FindingKind.EVENTS_QUARANTINED;
+import static org.outboxconnect.diagnosis.internal.rules.FindingKind.POSSIBLE_GAP;
+import static org.outboxconnect.diagnosis.internal.rules.FindingKind.PUBLISH_ERRORS;
+import static org.outboxconnect.diagnosis.internal.rules.OutboxRules.events;
+import static org.outboxconnect.diagnosis.internal.rules.OutboxRules.text;
+import static org.outboxconnect.diagnosis.internal.rules.OutboxRules.when;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
+import org.outboxconnect.schema.internal.OutboxProblem;
+
+/** Diagnoses the events of an outbox that its relay has parked, quarantined, failed on or lost. */
+record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
+
+  /** How long the relay's last failure to publish is reported as a finding. */
+  private static final Duration RECENT = Duration.ofMinutes(5);
+
+  List<Diagnosis> diagnoses() {
+    return Stream.of(parked(), topic().or(this::errors), quarantined(), gap())
+        .flatMap(Optional::stream)
+        .toList();
+  }
+
+  Optional<Diagnosis> parked() {
+    RelayStatus.Parked parked = status.parked();
+    if (parked.count() == 0) {
+      return Optional.empty();
+    }
+    Duration age = Objects.requireNonNullElse(status.maxEventAge(), Duration.ZERO);
+    Severity severity = new Delay(age, false).severity(limits).atLeast(Severity.WARNING);
+    String count = events(parked.count(), parked.estimated());
+    String cause =
+        parked.oldestId().isEmpty()
+            ? "Some events are not being published, and later events of their aggregates may wait behind them: the relay parked "
+                + count
+            : "Event %s is not being published, and later events of its aggregate may wait behind it: the relay parked it (%s; %s parked in all)"
+                .formatted(parked.oldestId(), parked.reason(), count);
+    return Optional.of(new Diagnosis(EVENTS_PARKED, severity, cause, repairs(parked.oldestId())));
+  }
+
+  /**
+   * Returns the steps that an operator should take for a parked event. {@code id} is the event's
+   * ID. It is empty if the outbox's status was read with a database role that may not see event
+   * IDs.
+   */
+  private List<String> repairs(String id) {
+    String list =
+        "List all parked events with %s. If the service of an SMT or a converter is down, discard nothing, because the relay retries by itself"
+            .formatted(commands.outboxctl("parked list", status));
+    String discard = "Or discard it, so that it is never published: ";
+    if (id.isEmpty()) {
+      return List.of(list, "Otherwise fix the cause, then retry or discard them");
+    } else if (status.home().isEmpty()) {
+      return List.of(
+          list,
+          "Otherwise fix the cause, then retry the event: "
+              + commands.outboxctl("parked retry " + shellWord(id), status),
+          discard + commands.outboxctl("parked discard " + shellWord(id), status));
+    }
+    String ids = "'{%s}', ".formatted(id);
+    return List.of(
+        "Fix the cause, then retry it as %s: %s"
+            .formatted(housekeeper(), call("outbox_release", ids)),
+        discard + call("outbox_discard", ids));
+  }
+
+  /**
+   * Diagnoses events that the relay holds because it cannot write to their topic.
+   *
+   * <p>An unwritable topic is one of the problems that an outbox's status can show. The monitor
+   * reports the other problems as findings of the kind {@code NEEDS_REPAIR}. If the connector has
+   * also failed or is missing, the monitor treats the {@code NEEDS_REPAIR} finding as the cause.
+   * That would be wrong for an unwritable topic, which does not make a connector fail or disappear.
+   * This method therefore uses the kind {@code PUBLISH_ERRORS}.
+   */
+  private Optional<Diagnosis> topic() {
+    OutboxProblem problem =
+        new OutboxProblem(
+            Objects.toString(status.problemCode(), ""), Objects.toString(status.problem(), ""));
+    return when(
+        problem.isAboutTopic(),
+        PUBLISH_ERRORS,
+        Severity.WARNING,
+        problem.text().replaceFirst("\\.$", ""),
+        "To deliver them, " + problem.remedy(commands.forRemedy(status)));
+  }
+
+  Optional<Diagnosis> errors() {
+    Duration age = Objects.requireNonNullElse(status.errors().age(), RECENT);
+    return age.compareTo(RECENT) < 0 ? Optional.of(lastError(age)) : Optional.empty();
+  }
+
+  /** Describes the last publish error, which has the given age. */
+  Diagnosis lastError(Duration age) {
+    return Diagnosis.of(
+        PUBLISH_ERRORS,
+        Severity.WARNING,
+        "Events may be delayed: the relay failed to publish %s ago (%s)"
+            .formatted(text(age), status.errors().last()),
+        status.isPolling() && status.instances().isEmpty() && commands.connector() == null
+            ? DelayRules.START_A_RELAY
+            : commands.request(
+                "Check the relay's log, and under Connect the task's trace", "GET", "/status"),
+        "Check that the brokers are reachable, and that the topic exists and accepts the relay's records");
+  }
+
+  Optional<Diagnosis> quarantined() {
+    return when(
+        status.quarantined() > 0,
+        EVENTS_QUARANTINED,
+        Severity.WARNING,
+        "Consumers are missing %s: OutboxGuard quarantined them as invalid"
+            .formatted(events(status.quarantined())),
+        "With the brokers in OUTBOXCTL_BOOTSTRAP_SERVER, list them with the rules that they violate: "
+            + commands.outboxctl("quarantine list", status),
+        "Fix the writer or the guard's settings, then: "
+            + commands.outboxctl("quarantine retry --all", status),
+        status.home().isEmpty()
+            ? "If consumers cannot accept an event out of order, discard it instead, and write a correcting event"
+            : "If you republish them yourself, acknowledge them as "
+                + housekeeper()
+                + ": "
+                + call("outbox_clear_quarantine", ""));
+  }
+
+  private Optional<Diagnosis> gap() {
+    return when(
+        status.possibleGap() != null,
+        POSSIBLE_GAP,
+        Severity.CRITICAL,
+        "Events may have been lost: " + status.possibleGap(),
+        "If you have not yet done so, run " + commands.recover(status) + SlotRules.RESTORES_COPIES,
+        "If the gap remains, find out which events are missing, and write them again (docs/operations/slot-recovery.md#what-can-still-be-lost)",
+        "Then acknowledge the gap as " + housekeeper() + ": " + call("outbox_clear_gap", ""));
+  }
+
+  private String housekeeper() {
+    return "a member of outbox_housekeeper" + status.roleSuffix();
+  }
+
+  /** Formats a call of an SQL function whose last argument is the outbox. */
+  private String call(String function, String arguments) {
+    return "`SELECT %s.%s(%s'%s')`"
+        .formatted(status.home(), function, arguments, status.table().replace("'", "''"));
+  }
+}

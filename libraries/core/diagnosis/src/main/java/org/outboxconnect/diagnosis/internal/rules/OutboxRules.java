@@ -1,0 +1,327 @@
+package org.outboxconnect.diagnosis.internal.rules;
+
+import static org.outboxconnect.diagnosis.internal.rules.FindingKind.FALLBACK_ROWS;
+import static org.outboxconnect.diagnosis.internal.rules.FindingKind.NEEDS_REPAIR;
+import static org.outboxconnect.diagnosis.internal.rules.FindingKind.STATUS_UNKNOWN;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.postgresql.Installations;
+import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
+import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
+import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
+import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
+import org.outboxconnect.schema.internal.OutboxProblem;
+
+/**
+ * Diagnoses one outbox.
+ *
+ * @param outbox what the monitor's poll found about the outbox
+ * @param estimate the age of the outbox's oldest undelivered event, as {@code Unpublished.oldest}
+ *     computes it; null if unknown
+ * @param slots the slots from which the outbox's events are read
+ * @param limits the thresholds above which the monitor reports a problem
+ * @param connector the connector that publishes the outbox's events; null if the connector is
+ *     unknown, or if there are several
+ * @param commands formats the commands that a diagnosis recommends to the operator. It fills in the
+ *     addresses of the outbox's database and connector
+ */
+public record OutboxRules(
+    OutboxSample outbox,
+    @Nullable Duration estimate,
+    List<SlotAssessment> slots,
+    Thresholds limits,
+    @Nullable ConnectSample connector,
+    Commands commands) {
+
+  private static final Set<FindingKind> BROKEN_SLOT =
+      Set.of(FindingKind.SLOT_LOST, FindingKind.SLOT_MISSING, FindingKind.PUBLICATION_WRONG);
+
+  /** Creates the rules for an outbox whose connector is unknown. */
+  public OutboxRules(
+      OutboxSample outbox,
+      @Nullable Duration estimate,
+      List<SlotAssessment> slots,
+      Thresholds limits) {
+    this(outbox, estimate, slots, limits, null);
+  }
+
+  /** Creates the rules for a database whose address is unknown. */
+  public OutboxRules(
+      OutboxSample outbox,
+      @Nullable Duration estimate,
+      List<SlotAssessment> slots,
+      Thresholds limits,
+      @Nullable ConnectSample connector) {
+    this(outbox, estimate, slots, limits, connector, Commands.UNKNOWN.of(connector));
+  }
+
+  /** The age of the oldest undelivered event; null if unknown. */
+  public @Nullable Duration oldest() {
+    return Stream.concat(Stream.ofNullable(estimate), disconnected().stream())
+        .max(Comparator.naturalOrder())
+        .orElse(null);
+  }
+
+  /** Everything that is wrong, most severe first. */
+  public List<Diagnosis> diagnoses() {
+    List<Diagnosis> all = new ArrayList<>();
+    Optional<Diagnosis> late = delay().flatMap(this::late);
+    late.or(this::unknown).ifPresent(all::add);
+    outbox.kept().flatMap(this::fallback).ifPresent(all::add);
+    Optional.ofNullable(outbox.gap()).map(oneTable()::possibleGap).ifPresent(all::add);
+    RelayStatus status = outbox.status();
+    if (status != null) {
+      problem(status, late.isPresent()).ifPresent(all::add);
+      all.addAll(new EventRules(status, limits, commands).diagnoses());
+      DelayRules.noRelay(status).ifPresent(all::add);
+    }
+    all.sort(Comparator.comparing(Diagnosis::severity).reversed());
+    return all;
+  }
+
+  /**
+   * Returns the outbox's most severe diagnosis. For a healthy outbox, the summary instead says how
+   * long its events have been waiting.
+   */
+  public Lateness summary() {
+    return summarize(diagnoses());
+  }
+
+  /**
+   * Returns the summary to show while {@code outbox_status} is unreadable. If the last known status
+   * had diagnoses, the most severe one is still shown. If it had none, the summary says that the
+   * state is unknown.
+   */
+  public Lateness outdatedSummary() {
+    return diagnoses().isEmpty()
+        ? new Lateness(
+            Severity.INFO,
+            "Cannot tell whether events are waiting: outbox_status is unreadable",
+            List.of())
+        : summary();
+  }
+
+  /**
+   * Returns the first of the given diagnoses as the summary. If the list is empty, the summary says
+   * how long the outbox's events have been waiting.
+   */
+  public Lateness summarize(List<Diagnosis> diagnoses) {
+    Duration oldest = Objects.requireNonNullElse(oldest(), Duration.ZERO);
+    String healthy =
+        oldest.isZero()
+            ? "No event is waiting"
+            : "No undelivered event is older than " + text(oldest);
+    if (outbox.isOneTable() && outbox.kept().isEmpty()) {
+      healthy +=
+          " in the slot. Rows that stayed are not counted: " + outbox.waiting().explanation();
+    }
+    return diagnoses.stream()
+        .findFirst()
+        .map(worst -> new Lateness(worst.severity(), worst.cause(), worst.actions()))
+        .orElse(new Lateness(Severity.OK, healthy, List.of()));
+  }
+
+  private OneTableAdvice oneTable() {
+    return new OneTableAdvice(commands, List.of(outbox));
+  }
+
+  private Optional<Delay> delay() {
+    // Ignore the estimate if it is the age of the oldest fallback row, because fallback rows have
+    // their own diagnosis. A fallback row is an event that stays in the outbox table because the
+    // slot cannot deliver it.
+    Optional<Delay> estimated =
+        Optional.ofNullable(estimate)
+            .filter(age -> outbox.kept().filter(rows -> rows.oldest().equals(age)).isEmpty())
+            .map(age -> new Delay(age, outbox.watch().slot() != null));
+    return Delay.reported(outbox, limits)
+        .or(
+            () ->
+                Stream.concat(
+                        estimated.stream(),
+                        disconnected().map(time -> new Delay(time, false)).stream())
+                    .max(
+                        Comparator.comparing((Delay each) -> each.severity(limits))
+                            .thenComparing(Delay::time)));
+  }
+
+  /**
+   * Returns how long this outbox's slot has had no connector. If there are several such slots, the
+   * longest time is returned. That time serves as a measure of the outbox's delay. The result is
+   * empty if the relay reports its real progress through heartbeats, because the delay is then
+   * known.
+   *
+   * <p>A slot is normally ignored if its lag is zero. However, a very small amount of unconfirmed
+   * WAL also counts as zero lag, so a single waiting event can go unnoticed. In the one-table setup
+   * (a plain outbox table without the full installation), a slot without a connector therefore
+   * counts even if its lag is zero.
+   */
+  private Optional<Duration> disconnected() {
+    return outbox.progress().isPresent()
+        ? Optional.empty()
+        : slots.stream()
+            .filter(slot -> outbox.isOneTable() || !Duration.ZERO.equals(slot.lag()))
+            .flatMap(slot -> Stream.ofNullable(slot.absence().inactive()))
+            .max(Comparator.naturalOrder());
+  }
+
+  private Optional<Diagnosis> late(Delay delay) {
+    Severity severity = delay.severity(limits);
+    if (severity == Severity.OK) {
+      return Optional.empty();
+    }
+    DelayRules rules = new DelayRules(delay.time(), severity, commands);
+    String slotName = outbox.watch().slot();
+    for (SlotAssessment each : slots) {
+      // A slot that no standby synchronizes still delivers.
+      Judgement slot =
+          each.judgements().stream()
+              .filter(found -> found.kind() != FindingKind.SLOT_ORPHANED)
+              .findFirst()
+              .orElse(each.judgement());
+      if (slotName != null && slot.severity() != Severity.OK && slot.verdict() != Verdict.LAGGING) {
+        return Optional.of(rules.behindSlot(slot));
+      }
+    }
+    String stalled =
+        slotName == null
+            ? "the polling connector is not publishing them"
+            : "the connector of slot [%s] is paused, blocked or too slow".formatted(slotName);
+    return Optional.of(
+        Optional.ofNullable(outbox.status())
+            .flatMap(rules::explainedBy)
+            .orElseGet(() -> rules.behindConnector(stalled)));
+  }
+
+  private Optional<Diagnosis> unknown() {
+    String cannotTell = "Cannot tell whether events are waiting: ";
+    if (outbox.progress().isPresent()) {
+      return Optional.empty();
+    }
+    if (outbox.isOneTable() && estimate == null && disconnected().isPresent()) {
+      return Optional.of(
+          Diagnosis.of(
+              STATUS_UNKNOWN,
+              Severity.INFO,
+              cannotTell + "no connector is connected to the slot",
+              "Unless the connector is restarting, start or resume it"));
+    } else if (outbox.isOneTable() && estimate == null) {
+      return Optional.of(
+          Diagnosis.of(
+              STATUS_UNKNOWN,
+              Severity.INFO,
+              cannotTell + "the slot or the table is missing",
+              "Check that the table exists",
+              oneTable().repair()));
+    } else if (outbox.isOneTable()) {
+      return when(
+          outbox.waiting().hasFailed(),
+          STATUS_UNKNOWN,
+          Severity.INFO,
+          "Cannot tell whether rows have stayed: the table is unreadable (%s)"
+              .formatted(outbox.waiting().explanation()),
+          "Check the table's locks",
+          oneTable().index());
+    }
+    if (estimate == null && outbox.waiting().hasFailed()) {
+      return Optional.of(
+          Diagnosis.of(
+              STATUS_UNKNOWN,
+              Severity.WARNING,
+              cannotTell + "the table is unreadable (%s)".formatted(outbox.waiting().explanation()),
+              "Check the table's name and locks, and grant the monitor's login role "
+                  + Installations.role("monitor")));
+    }
+    return estimate != null && disconnected().isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            Diagnosis.of(
+                STATUS_UNKNOWN,
+                Severity.INFO,
+                cannotTell
+                    + "no connector has written heartbeats to outbox_heartbeat"
+                    + (disconnected().isEmpty() ? "" : ", and none is connected to the slot"),
+                "Start OutboxCdcSource (connector-configs/outbox-cdc.json), or Debezium's own class with connector-configs/outbox-debezium.json",
+                "To upgrade an existing installation, follow docs/operations/upgrading.md"));
+  }
+
+  private Optional<Diagnosis> fallback(WaitingRows rows) {
+    Severity byAge = new Delay(rows.oldest(), false).severity(limits);
+    // In the one-table setup, no relay sends these rows, so waiting cannot help.
+    Severity severity =
+        outbox.isOneTable() && rows.count() > 0 ? byAge.atLeast(Severity.WARNING) : byAge;
+    return when(
+        severity != Severity.OK,
+        FALLBACK_ROWS,
+        severity,
+        "Not published for up to %s: %s stayed in the table because no working slot existed"
+            .formatted(text(rows.oldest()), events(rows.count(), rows.estimated())),
+        outbox.isOneTable() ? oneTable().sendRows() : "To deliver them, " + remedyForRows());
+  }
+
+  private String remedyForRows() {
+    RelayStatus status = outbox.status();
+    return status == null
+        ? OutboxProblem.remedyForFallbackRows("unknown", null, commands.forRemedy(null))
+        : OutboxProblem.remedyForFallbackRows(
+            status.relay(), problemOf(status), commands.forRemedy(status));
+  }
+
+  private static @Nullable OutboxProblem problemOf(RelayStatus status) {
+    return status.problem() == null
+        ? null
+        : new OutboxProblem(Objects.toString(status.problemCode(), "unknown"), status.problem());
+  }
+
+  private Optional<Diagnosis> problem(RelayStatus status, boolean late) {
+    OutboxProblem problem = problemOf(status);
+    if (problem == null
+        || status.waitsForTopic()) { // EventRules reports events that wait for their topic.
+      return Optional.empty();
+    }
+
+    // A polling connector of an older release does not enter itself in the table outbox_registry.
+    // The database then does not know that the outbox is polled, and wrongly reports that the
+    // outbox lacks a working slot. So ignore a problem that calls for slot recovery if the outbox
+    // may have such a connector and no events are late.
+    boolean maybePolled =
+        outbox.watch().slot() == null && status.relay().equals("unknown") && !late;
+    boolean reportedForSlot =
+        slots.stream()
+            .flatMap(slot -> slot.judgements().stream())
+            .anyMatch(
+                judgement -> judgement.kind() != null && BROKEN_SLOT.contains(judgement.kind()));
+    return when(
+        !(problem.needsRecovery() && (maybePolled || reportedForSlot)),
+        NEEDS_REPAIR,
+        problem.code().equals("relay_switching") ? Severity.WARNING : Severity.CRITICAL,
+        problem.text().replaceFirst("\\.$", ""),
+        "To repair it, " + problem.remedy(commands.forRemedy(status)),
+        "Then check: `SELECT outbox_table, problem FROM %s.outbox_status`"
+            .formatted(status.home()));
+  }
+
+  static String events(long count, boolean estimated) {
+    return (estimated ? "about " : "") + events(count);
+  }
+
+  static String events(long count) {
+    return count + (count == 1 ? " event" : " events");
+  }
+
+  static String text(Duration time) {
+    return time.toMinutes() < 2 ? Math.max(1, time.toSeconds()) + " s" : time.toMinutes() + " min";
+  }
+
+  static Optional<Diagnosis> when(
+      boolean applies, FindingKind kind, Severity severity, String cause, String... actions) {
+    return applies ? Optional.of(Diagnosis.of(kind, severity, cause, actions)) : Optional.empty();
+  }
+}

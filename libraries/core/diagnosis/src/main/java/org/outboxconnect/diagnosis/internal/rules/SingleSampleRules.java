@@ -1,0 +1,102 @@
+package org.outboxconnect.diagnosis.internal.rules;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.outboxconnect.diagnosis.internal.sample.Lsn;
+import org.outboxconnect.diagnosis.internal.sample.OpenTransactions.Oldest;
+import org.outboxconnect.diagnosis.internal.sample.ServerSample;
+import org.outboxconnect.diagnosis.internal.sample.SlotSample;
+
+/**
+ * Diagnoses a slot from one sample, which is the data of a single poll of the server. The monitor's
+ * normal rules detect the same problems from a trend over several polls. The rules in this class
+ * are for a command that runs only once, and so has no earlier polls.
+ */
+public final class SingleSampleRules {
+
+  private SingleSampleRules() {}
+
+  /** Returns what one sample shows to be wrong with a slot. */
+  public static Stream<Diagnosis> of(ServerSample sample, SlotSample slot, Thresholds limits) {
+    return slot.isLost()
+        ? Stream.empty()
+        : Stream.of(unread(sample, slot, limits), transaction(sample, slot, limits))
+            .flatMap(Optional::stream);
+  }
+
+  /**
+   * Reports a slot that no connector reads. A slot is also inactive while its connector restarts,
+   * and one sample cannot tell a restart from an outage. An inactive slot is therefore reported
+   * only if the outbox's events are also late. The one-table setup is an exception, because it has
+   * no heartbeats from which a delay could be measured. The slot of such a setup is reported
+   * whenever it is inactive.
+   */
+  private static Optional<Diagnosis> unread(
+      ServerSample sample, SlotSample slot, Thresholds limits) {
+    boolean isLate =
+        sample.outboxes().stream()
+            .filter(outbox -> outbox.slots().contains(slot.name()))
+            .flatMap(outbox -> Delay.reported(outbox, limits).stream())
+            .anyMatch(delay -> delay.severity(limits) != Severity.OK);
+    return OutboxRules.when(
+        !slot.use().active() && (isLate || sample.isOneTableSlot(slot.name())),
+        FindingKind.NO_CONSUMER,
+        Severity.WARNING,
+        "Events are not being published: no connector is reading the slot",
+        "Start or resume the connector. If its task has failed, fix the cause in its trace, and restart it");
+  }
+
+  /**
+   * Reports the oldest open write transaction as the reason why WAL accumulates, if two conditions
+   * hold. First, the slot still retains more than one segment of WAL that its connector has already
+   * confirmed. Second, the transaction is old, or the slot is near the limit of the WAL that it may
+   * retain.
+   */
+  private static Optional<Diagnosis> transaction(
+      ServerSample sample, SlotSample slot, Thresholds limits) {
+    Lsn restart = slot.holds().restart();
+    Lsn confirmed = slot.holds().confirmed();
+    Oldest oldest = OldestTransaction.of(sample.around()).orElse(null);
+    if (restart == null || confirmed == null || oldest == null) {
+      return Optional.empty();
+    }
+    long pinned = confirmed.minus(restart);
+    Long headroom = slot.wal().safeBytes();
+    boolean isOld = oldest.age().compareTo(limits.transactionWarning()) >= 0;
+    boolean isLimitNear = headroom != null && isLimitNear(pinned, headroom, oldest.age(), limits);
+    return OutboxRules.when(
+        pinned > sample.around().knownSettings().segmentBytes() && (isOld || isLimitNear),
+        FindingKind.TRANSACTION_PINNED,
+        Severity.WARNING,
+        "WAL is accumulating: the write transaction of %s has been open for %s"
+            .formatted(OldestTransaction.named(oldest), OutboxRules.text(oldest.age())),
+        ProgressRules.END_TRANSACTION,
+        ProgressRules.TERMINATE);
+  }
+
+  /**
+   * Whether the slot is near the limit of the WAL that it may retain. That is true in two cases:
+   *
+   * <ul>
+   *   <li>{@code pinned} exceeds {@code headroom}.
+   *   <li>The headroom would soon be used up if the WAL kept growing at the average rate of {@code
+   *       pinned / age}. A slot releases WAL in steps, so this rate is meaningless if {@code age}
+   *       is short. This case therefore applies only once the transaction is at least as old as the
+   *       threshold {@code confirmFlat}.
+   * </ul>
+   *
+   * @param pinned the bytes of WAL that the connector has confirmed, but that the slot still
+   *     retains for the open transaction
+   * @param headroom the bytes of WAL that can still be written before the slot reaches the limit
+   * @param age the age of the open transaction
+   */
+  private static boolean isLimitNear(long pinned, long headroom, Duration age, Thresholds limits) {
+    if (pinned > headroom) {
+      return true;
+    }
+    double secondsLeft = (double) headroom / pinned * age.toSeconds();
+    return age.compareTo(limits.confirmFlat()) >= 0
+        && secondsLeft < limits.exhaustionWarning().toSeconds();
+  }
+}

@@ -1,0 +1,154 @@
+package org.outboxconnect.diagnosis.internal.sample;
+
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.postgresql.PossibleGap;
+
+/**
+ * A slot's connector as Kafka Connect's REST interface shows it. {@code RUNNING} does not prove
+ * that events are being published.
+ *
+ * @param connector its name
+ * @param state the state of the connector itself, for example {@code RUNNING}
+ * @param tasks its tasks
+ * @param committed the offset that Connect has stored; null if unknown. A connector normally
+ *     confirms only stored offsets to its slot, so a slot that is ahead of this offset may have
+ *     skipped events. The value is also null if the connector's setting {@code lsn.flush.mode} lets
+ *     the JDBC driver confirm positions by itself, because the slot can then be ahead without
+ *     having skipped anything
+ * @param rivals other connectors that name the same slot
+ * @param capture the settings that decide what the connector captures; null if they are unknown, or
+ *     if the connector's class is neither {@code PostgresConnector} nor {@code
+ *     OneTableOutboxSource}
+ * @param url the URL of the worker that answered, without a user name or password; null if unknown
+ * @param failure why the connector or a task has failed, in a text that contains no event payload;
+ *     null if unknown
+ * @param gap the possible gap in the stored offset; null if there is none, or the offset is unknown
+ */
+public record ConnectSample(
+    String connector,
+    String state,
+    List<Task> tasks,
+    @Nullable Lsn committed,
+    Set<String> rivals,
+    @Nullable Capture capture,
+    @Nullable String url,
+    @Nullable String failure,
+    @Nullable PossibleGap gap) {
+
+  /** The state of a connector or task that has failed. */
+  public static final String FAILED = "FAILED";
+
+  /** State of a connector or task that Connect has started. */
+  public static final String RUNNING = "RUNNING";
+
+  /**
+   * The state that the monitor uses instead of {@link #RUNNING} if the task's worker doesn't
+   * answer. Connect's own report is not reliable in that case: after a worker has left the cluster,
+   * Connect reports that worker's tasks as running until they are given to another worker.
+   */
+  public static final String UNKNOWN = "UNKNOWN";
+
+  /** Copies the collections. */
+  public ConnectSample {
+    tasks = List.copyOf(tasks);
+    rivals = Set.copyOf(rivals);
+  }
+
+  /** Creates a sample without a possible gap. */
+  public ConnectSample(
+      String connector,
+      String state,
+      List<Task> tasks,
+      @Nullable Lsn committed,
+      Set<String> rivals,
+      @Nullable Capture capture,
+      @Nullable String url,
+      @Nullable String failure) {
+    this(connector, state, tasks, committed, rivals, capture, url, failure, null);
+  }
+
+  /** Creates a sample whose worker and failure are unknown. */
+  public ConnectSample(
+      String connector,
+      String state,
+      List<Task> tasks,
+      @Nullable Lsn committed,
+      Set<String> rivals,
+      @Nullable Capture capture) {
+    this(connector, state, tasks, committed, rivals, capture, null, null);
+  }
+
+  /** Creates a sample whose {@code capture} settings are unknown. */
+  public ConnectSample(
+      String connector,
+      String state,
+      List<Task> tasks,
+      @Nullable Lsn committed,
+      Set<String> rivals) {
+    this(connector, state, tasks, committed, rivals, null);
+  }
+
+  /** Creates a sample without other connectors on the same slot. */
+  public ConnectSample(String connector, String state, List<Task> tasks, @Nullable Lsn committed) {
+    this(connector, state, tasks, committed, Set.of());
+  }
+
+  /**
+   * One task.
+   *
+   * @param id its number
+   * @param state for example {@code FAILED}
+   * @param worker where it runs
+   */
+  public record Task(int id, String state, String worker) {
+
+    /** Whether the task has failed. */
+    public boolean isFailed() {
+      return state.equals(FAILED);
+    }
+
+    /** Whether Connect reports the task as running although its worker does not respond. */
+    public boolean isOrphaned() {
+      return state.equals(UNKNOWN);
+    }
+
+    private boolean isSaidToRun() {
+      return state.equals(RUNNING) || isOrphaned();
+    }
+  }
+
+  /** Whether the connector or one of its tasks has failed. */
+  public boolean hasFailed() {
+    return state.equals(FAILED) || tasks.stream().anyMatch(Task::isFailed);
+  }
+
+  /** Whether the connector is known to be {@code OneTableOutboxSource}. */
+  public boolean startsAtSlot() {
+    return capture != null && capture.startsAtSlot();
+  }
+
+  /** Whether Connect reports the connector and all its tasks as running, correctly or not. */
+  public boolean isSaidToRun() {
+    return state.equals(RUNNING) && !tasks.isEmpty() && tasks.stream().allMatch(Task::isSaidToRun);
+  }
+
+  /**
+   * Returns a copy without the offset. Use it if this sample is older than the sample of the slot,
+   * because the offset then cannot be compared with the slot's position.
+   */
+  public ConnectSample withoutCommitted() {
+    return new ConnectSample(connector, state, tasks, null, rivals, capture, url, failure, gap);
+  }
+
+  /** Returns a copy with the given offset. */
+  public ConnectSample withCommitted(Lsn offset) {
+    return new ConnectSample(connector, state, tasks, offset, rivals, capture, url, failure, gap);
+  }
+
+  /** Returns a copy with the given rivals: other connectors that name the same slot. */
+  public ConnectSample withRivals(Set<String> found) {
+    return new ConnectSample(connector, state, tasks, committed, found, capture, url, failure, gap);
+  }
+}

@@ -1,0 +1,21 @@
+package org.outboxconnect.diagnosis.internal.sample;
+
+import org.outboxconnect.contract.internal.postgresql.GapNotes;
+
+/**
+ * The publication of an outbox.
+ *
+ * @param name its name
+ * @param exists whether a publication with that name exists
+ * @param inserts whether it publishes inserts
+ * @param hasTable whether it holds the outbox's table or its partitions
+ * @param notes what the scripts of the one-table setup have noted in its comment
+ */
+public record Publication(
+    String name, boolean exists, boolean inserts, boolean hasTable, GapNotes notes) {
+
+  /** Creates a publication without a comment. */
+  public Publication(String name, boolean exists, boolean inserts, boolean hasTable) {
+    this(name, exists, inserts, hasTable, GapNotes.NONE);
+  }
+}

@@ -1,0 +1,236 @@
+package org.outboxconnect.diagnosis.internal.sample;
+
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.schema.internal.OutboxProblem;
+
+/**
+ * One row of {@code outbox_status}; docs/reference/sql.md describes the columns.
+ *
+ * @param home the quoted schema of the outbox functions; empty outside PostgreSQL
+ * @param table the table's quoted name, with its schema
+ * @param relay {@code cdc}, {@code polling}, {@code switching} or {@code unknown}
+ * @param slots the slot of each shard
+ * @param messages whether the relay reads logical decoding messages. Only then can writers emit
+ *     such messages
+ * @param maxEventAge an upper bound on the age of undelivered events; null if unknown
+ * @param relayDelay like {@code maxEventAge}, but ignoring fallback rows and parked events. Events
+ *     that wait behind a parked event still count. Null if unknown
+ * @param heartbeatAge the age of the newest heartbeat; null if there is none
+ * @param fallback events that stayed in the table because no working slot existed
+ * @param parked events that the relay has stopped retrying
+ * @param errors the errors that the relay has reported while publishing
+ * @param quarantined the number of events quarantined since an operator last acknowledged the
+ *     quarantined events
+ * @param problem a description of a problem that an operator must fix, with advice; null if there
+ *     is no such problem
+ * @param possibleGap why events may have been lost; null if there is no possible gap
+ * @param problemCode the kind of problem; null if there is none, or if the kind is unknown
+ * @param instances the polling relays that share this outbox, each with the number of buckets that
+ *     it holds
+ * @param roleSuffix the suffix of the installation's role names, such as {@code _shop} in {@code
+ *     outbox_monitor_shop}; empty if the names have no suffix
+ * @param unfinishedCheck the code of a problem that the relay is still checking for, such as {@code
+ *     rows_missed}; null if no check is unfinished. A check stays unfinished while the relay has a
+ *     backlog of rows to examine. The problem has then been neither found nor ruled out, and no
+ *     action is needed
+ */
+public record RelayStatus(
+    String home,
+    String table,
+    String relay,
+    List<String> slots,
+    boolean messages,
+    @Nullable Duration maxEventAge,
+    @Nullable Duration relayDelay,
+    @Nullable Duration heartbeatAge,
+    WaitingRows fallback,
+    Parked parked,
+    Errors errors,
+    long quarantined,
+    @Nullable String problem,
+    @Nullable String possibleGap,
+    @Nullable String problemCode,
+    List<String> instances,
+    String roleSuffix,
+    @Nullable String unfinishedCheck) {
+
+  /** Copies the lists. */
+  public RelayStatus {
+    slots = List.copyOf(slots);
+    instances = List.copyOf(instances);
+  }
+
+  /** Creates a status without an unfinished check. */
+  public RelayStatus(
+      String home,
+      String table,
+      String relay,
+      List<String> slots,
+      boolean messages,
+      @Nullable Duration maxEventAge,
+      @Nullable Duration relayDelay,
+      @Nullable Duration heartbeatAge,
+      WaitingRows fallback,
+      Parked parked,
+      Errors errors,
+      long quarantined,
+      @Nullable String problem,
+      @Nullable String possibleGap,
+      @Nullable String problemCode,
+      List<String> instances,
+      String roleSuffix) {
+    this(
+        home,
+        table,
+        relay,
+        slots,
+        messages,
+        maxEventAge,
+        relayDelay,
+        heartbeatAge,
+        fallback,
+        parked,
+        errors,
+        quarantined,
+        problem,
+        possibleGap,
+        problemCode,
+        instances,
+        roleSuffix,
+        null);
+  }
+
+  /**
+   * Creates the status of an installation that has no roles of its own. It uses the server's shared
+   * roles, whose names have no suffix, such as {@code outbox_monitor}.
+   */
+  public RelayStatus(
+      String home,
+      String table,
+      String relay,
+      List<String> slots,
+      boolean messages,
+      @Nullable Duration maxEventAge,
+      @Nullable Duration relayDelay,
+      @Nullable Duration heartbeatAge,
+      WaitingRows fallback,
+      Parked parked,
+      Errors errors,
+      long quarantined,
+      @Nullable String problem,
+      @Nullable String possibleGap,
+      @Nullable String problemCode,
+      List<String> instances) {
+    this(
+        home,
+        table,
+        relay,
+        slots,
+        messages,
+        maxEventAge,
+        relayDelay,
+        heartbeatAge,
+        fallback,
+        parked,
+        errors,
+        quarantined,
+        problem,
+        possibleGap,
+        problemCode,
+        instances,
+        "",
+        null);
+  }
+
+  /** Creates a status without a problem code or relay instances. */
+  public RelayStatus(
+      String home,
+      String table,
+      String relay,
+      List<String> slots,
+      boolean messages,
+      @Nullable Duration maxEventAge,
+      @Nullable Duration relayDelay,
+      @Nullable Duration heartbeatAge,
+      WaitingRows fallback,
+      Parked parked,
+      Errors errors,
+      long quarantined,
+      @Nullable String problem,
+      @Nullable String possibleGap) {
+    this(
+        home,
+        table,
+        relay,
+        slots,
+        messages,
+        maxEventAge,
+        relayDelay,
+        heartbeatAge,
+        fallback,
+        parked,
+        errors,
+        quarantined,
+        problem,
+        possibleGap,
+        null,
+        List.of(),
+        "",
+        null);
+  }
+
+  /**
+   * Parked events.
+   *
+   * @param count how many
+   * @param oldestId the ID of the oldest; empty if there is none
+   * @param reason why the oldest event is parked
+   * @param estimated whether the count is an estimate
+   */
+  public record Parked(long count, String oldestId, String reason, boolean estimated) {
+
+    /** Creates parked events with an exact count. */
+    public Parked(long count, String oldestId, String reason) {
+      this(count, oldestId, reason, false);
+    }
+  }
+
+  /**
+   * Publish errors.
+   *
+   * @param count how many the relay has ever reported
+   * @param last the latest error; empty if there is none
+   * @param age the age of the latest error; null if there is none
+   */
+  public record Errors(long count, String last, @Nullable Duration age) {}
+
+  /** Whether the relay is {@code OutboxCdcSource}. */
+  public boolean isCdc() {
+    return relay.equals("cdc");
+  }
+
+  /** Whether events are waiting because the relay cannot write to their topic. */
+  public boolean waitsForTopic() {
+    return problem != null
+        && problemCode != null
+        && new OutboxProblem(problemCode, problem).isAboutTopic();
+  }
+
+  /**
+   * Whether the relay has read events from the slot but has parked or held them. If so, {@link
+   * #relayDelay} does not show how far the slot is behind. That delay includes the held events,
+   * although the slot has already delivered them. A held event is one that waits behind a parked
+   * event, or for its topic to become available.
+   */
+  public boolean holdsEvents() {
+    return !isPolling()
+        && (parked.count() > 0 || waitsForTopic() || "held_stranded".equals(problemCode));
+  }
+
+  /** Whether the relay polls, in Kafka Connect or embedded. */
+  public boolean isPolling() {
+    return relay.equals("polling");
+  }
+}

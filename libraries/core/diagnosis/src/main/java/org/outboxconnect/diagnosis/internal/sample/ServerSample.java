@@ -1,0 +1,196 @@
+package org.outboxconnect.diagnosis.internal.sample;
+
+import static java.util.Objects.requireNonNull;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.internal.standby.StandbyCopy;
+
+/**
+ * What one poll of one server found. Immutable.
+ *
+ * @param takenAt the time of the poll, by the monitor's clock
+ * @param postgres PostgreSQL's version and WAL position; null for any other database
+ * @param slots the server's slots, except temporary slots
+ * @param around the rest of the server's state, such as its settings and its open transactions
+ * @param outboxes the outboxes that the monitor watches in the database to which it is connected
+ * @param connectors the state of each connector in Kafka Connect, by the name of the connector's
+ *     slot
+ * @param discovery what the database reports about its outboxes and inboxes
+ */
+public record ServerSample(
+    Instant takenAt,
+    @Nullable Postgres postgres,
+    List<SlotSample> slots,
+    Surroundings around,
+    List<OutboxSample> outboxes,
+    Map<String, ConnectSample> connectors,
+    Discovery discovery) {
+
+  /**
+   * The values that only a sample of PostgreSQL has: the {@code server_version_num}, such as
+   * 180004, and the WAL position.
+   */
+  public record Postgres(int version, ServerPosition position) {}
+
+  /** What {@link #version} returns for a database other than PostgreSQL. */
+  public static final int NOT_POSTGRESQL = 0;
+
+  /** Copies the collections. */
+  public ServerSample {
+    requireNonNull(takenAt, "takenAt");
+
+    requireNonNull(around, "around");
+    slots = List.copyOf(slots);
+    outboxes = List.copyOf(outboxes);
+    connectors = Map.copyOf(connectors);
+  }
+
+  /** A sample of PostgreSQL. */
+  public ServerSample(
+      Instant takenAt,
+      int version,
+      ServerPosition position,
+      List<SlotSample> slots,
+      Surroundings around,
+      List<OutboxSample> outboxes,
+      Map<String, ConnectSample> connectors,
+      Discovery discovery) {
+    this(
+        takenAt,
+        new Postgres(version, requireNonNull(position, "position")),
+        slots,
+        around,
+        outboxes,
+        connectors,
+        discovery);
+  }
+
+  /** A sample of a database without an outbox schema. */
+  public ServerSample(
+      Instant takenAt,
+      int version,
+      ServerPosition position,
+      List<SlotSample> slots,
+      Surroundings around,
+      List<OutboxSample> outboxes,
+      Map<String, ConnectSample> connectors) {
+    this(takenAt, version, position, slots, around, outboxes, connectors, Discovery.NONE);
+  }
+
+  /** Whether the server is PostgreSQL. Other databases have no version or WAL position here. */
+  public boolean isPostgres() {
+    return postgres != null;
+  }
+
+  /**
+   * The {@code server_version_num} from {@link Postgres}, or {@link #NOT_POSTGRESQL} for another
+   * database.
+   */
+  public int version() {
+    return postgres == null ? NOT_POSTGRESQL : postgres.version();
+  }
+
+  /** Returns the server's WAL position. Call this method only if {@link #isPostgres} is true. */
+  public ServerPosition position() {
+    return requireNonNull(postgres, "Only PostgreSQL has a WAL position").position();
+  }
+
+  /** Whether the server is a PostgreSQL server that is in recovery. */
+  public boolean isStandby() {
+    return postgres != null && postgres.position().standby();
+  }
+
+  /** The slot of this name. */
+  public Optional<SlotSample> slot(String name) {
+    return slots.stream().filter(slot -> slot.name().equals(name)).findFirst();
+  }
+
+  /** The outbox that a slot relays. */
+  public Optional<OutboxSample> outboxOf(String slot) {
+    return outboxesOf(slot).stream().findFirst();
+  }
+
+  /** All outboxes that a slot relays. */
+  public List<OutboxSample> outboxesOf(String slot) {
+    return outboxes.stream().filter(outbox -> outbox.slots().contains(slot)).toList();
+  }
+
+  /** Whether a slot relays the table of a one-table setup. */
+  public boolean isOneTableSlot(String slot) {
+    return outboxesOf(slot).stream().anyMatch(OutboxSample::isOneTable);
+  }
+
+  /**
+   * The tables with the columns of a one-table outbox that no publication lists, and whose slot is
+   * therefore unknown. The result is empty unless another table shows that the database uses the
+   * one-table setup.
+   */
+  public List<StandaloneTable> unpublishedTables() {
+    return outboxes.stream().noneMatch(OutboxSample::isOneTable)
+        ? List.of()
+        : discovery.standaloneTables().stream()
+            .filter(table -> !table.isListed())
+            .filter(table -> outboxes.stream().noneMatch(each -> table.isTableOf(each.watch())))
+            .toList();
+  }
+
+  /** Decoding statistics of a slot. */
+  public Optional<SlotStatistics> statisticsOf(String slot) {
+    return around.statistics().value().map(all -> all.get(slot));
+  }
+
+  /** The same sample with only these slots. */
+  public ServerSample withSlots(List<SlotSample> kept) {
+    return new ServerSample(takenAt, postgres, kept, around, outboxes, connectors, discovery);
+  }
+
+  /** The same sample with these outboxes. */
+  public ServerSample withOutboxes(List<OutboxSample> all) {
+    return new ServerSample(takenAt, postgres, slots, around, all, connectors, discovery);
+  }
+
+  /** A copy with the connectors' state from Kafka Connect. */
+  public ServerSample withConnectors(Map<String, ConnectSample> found) {
+    return new ServerSample(takenAt, postgres, slots, around, outboxes, found, discovery);
+  }
+
+  /**
+   * Assesses whether a standby has usable copies of the outboxes' failover slots. A failover slot
+   * is a logical slot that PostgreSQL copies to standbys, so that the slot survives a failover. The
+   * assessment uses only this sample, which must be from the primary.
+   *
+   * @param standby the physical slot through which the standby replicates
+   */
+  public StandbyCopy copyOn(SlotSample standby) {
+    String listed = around.knownSettings().text("synchronized_standby_slots").orElse("");
+    Long oldest = standby.holds().failoverXminAge();
+    if (isStandby()
+        || standby.identity().logical()
+        || !standby.use().active()
+        || oldest == null
+        || !List.of(listed.toLowerCase(Locale.ROOT).split("[\\s,\"]+", -1))
+            .contains(standby.name())) {
+      return StandbyCopy.UNKNOWN;
+    }
+    return slots.stream()
+        .filter(slot -> Boolean.TRUE.equals(slot.flags().failover()) && !slot.isLost())
+        .filter(slot -> outboxOf(slot.name()).isPresent())
+        .flatMap(slot -> Stream.ofNullable(slot.holds().catalogXminAge()))
+        .max(Long::compare)
+        .map(
+            own ->
+                StandbyCopy.of(
+                    Boolean.TRUE.equals(standby.holds().failoverReplayed()),
+                    standby.holds().xminAge(),
+                    standby.holds().catalogXminAge(),
+                    own,
+                    oldest))
+        .orElse(StandbyCopy.UNKNOWN);
+  }
+}

@@ -1,0 +1,61 @@
+package org.outboxconnect.diagnosis.internal.sample;
+
+import java.util.Map;
+
+/**
+ * A server's state apart from its slots. Each part is read separately, so one failure does not
+ * affect the others.
+ *
+ * @param identity the values that identify the server
+ * @param settings the server's settings
+ * @param checkpoint the server's last checkpoint
+ * @param writers the open transactions that have a transaction ID
+ * @param prepared the transactions that are prepared for a two-phase commit
+ * @param statistics each slot's decoding statistics
+ * @param archiver the WAL archiver's statistics
+ * @param walDirectory the size of the server's WAL
+ * @param lacksStandbys whether commits are blocked because too few synchronous standbys confirm
+ *     them
+ * @param copiesBytes the size of the safety copies in the polled database. A safety copy stores an
+ *     event in a table, so that the event survives the loss of the slot
+ */
+public record Surroundings(
+    Reading<ServerIdentity> identity,
+    Reading<Settings> settings,
+    Reading<Checkpoint> checkpoint,
+    Reading<OpenTransactions> writers,
+    Reading<OpenTransactions> prepared,
+    Reading<Map<String, SlotStatistics>> statistics,
+    Reading<Archiver> archiver,
+    Reading<WalDirectory> walDirectory,
+    Reading<Boolean> lacksStandbys,
+    Reading<Long> copiesBytes) {
+
+  /** Creates the state of a server whose synchronous standbys and safety copies were not read. */
+  public Surroundings(
+      Reading<ServerIdentity> identity,
+      Reading<Settings> settings,
+      Reading<Checkpoint> checkpoint,
+      Reading<OpenTransactions> writers,
+      Reading<OpenTransactions> prepared,
+      Reading<Map<String, SlotStatistics>> statistics,
+      Reading<Archiver> archiver,
+      Reading<WalDirectory> walDirectory) {
+    this(
+        identity,
+        settings,
+        checkpoint,
+        writers,
+        prepared,
+        statistics,
+        archiver,
+        walDirectory,
+        Reading.unknown(Reading.Reason.NOT_APPLICABLE, "the standbys were not read"),
+        Reading.unknown(Reading.Reason.NOT_APPLICABLE, "the safety copies were not measured"));
+  }
+
+  /** The server's settings; empty settings if they could not be read. */
+  public Settings knownSettings() {
+    return settings.value().orElseGet(() -> new Settings(Map.of()));
+  }
+}

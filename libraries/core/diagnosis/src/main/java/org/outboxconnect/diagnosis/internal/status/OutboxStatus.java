@@ -1,0 +1,64 @@
+package org.outboxconnect.diagnosis.internal.status;
+
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.diagnosis.internal.rules.Diagnosis;
+import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Lateness;
+import org.outboxconnect.diagnosis.internal.rules.Severity;
+import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
+import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
+
+/**
+ * The state of one outbox.
+ *
+ * @param sample the data that the monitor has read about the outbox in one poll
+ * @param oldestUnpublished an upper bound on the age of the outbox's undelivered events; null if
+ *     unknown. If the relay does not report how far it has published, the value is only an
+ *     estimate.
+ * @param lateness the summary of the outbox's health. If something is wrong, the summary repeats
+ *     the most severe diagnosis
+ * @param diagnoses everything that is wrong, most severe first
+ */
+public record OutboxStatus(
+    OutboxSample sample,
+    @Nullable Duration oldestUnpublished,
+    Lateness lateness,
+    List<Diagnosis> diagnoses) {
+
+  /** Copies the list. */
+  public OutboxStatus {
+    diagnoses = List.copyOf(diagnoses);
+  }
+
+  /**
+   * Creates a status whose only diagnosis is derived from {@code lateness}. If the severity of
+   * {@code lateness} is OK, the status has no diagnosis.
+   */
+  public OutboxStatus(
+      OutboxSample sample, @Nullable Duration oldestUnpublished, Lateness lateness) {
+    this(
+        sample,
+        oldestUnpublished,
+        lateness,
+        lateness.severity() == Severity.OK
+            ? List.of()
+            : List.of(
+                new Diagnosis(
+                    oldestUnpublished == null
+                        ? FindingKind.STATUS_UNKNOWN
+                        : FindingKind.OLDEST_UNPUBLISHED_TOO_OLD,
+                    lateness.severity(),
+                    lateness.cause(),
+                    lateness.actions())));
+  }
+
+  /**
+   * Whether the outbox has a polling relay, and the monitor could not read the age of the outbox's
+   * waiting events.
+   */
+  public boolean isUnseen() {
+    return oldestUnpublished == null && sample.watch().mode() == OutboxMode.POLLING;
+  }
+}

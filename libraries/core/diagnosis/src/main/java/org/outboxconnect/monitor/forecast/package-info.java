@@ -1,8 +1,0 @@
-/**
- * Forecasts how much more WAL can be written before a slot is at risk (its headroom), and how long
- * that headroom will last.
- */
-@NullMarked
-package org.outboxconnect.monitor.forecast;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-package org.outboxconnect.monitor.sample;
-
-/**
- * The size of the WAL directory, including recycled segments.
- *
- * @param files the number of files in the directory
- * @param bytes their size
- */
-public record WalDirectory(long files, long bytes) {}

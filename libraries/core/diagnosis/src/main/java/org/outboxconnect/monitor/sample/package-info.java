@@ -1,8 +1,0 @@
-/**
- * The results of one poll of one server. A value that is unavailable because of a privilege or the
- * server version is absent, never zero.
- */
-@NullMarked
-package org.outboxconnect.monitor.sample;
-
-import org.jspecify.annotations.NullMarked;

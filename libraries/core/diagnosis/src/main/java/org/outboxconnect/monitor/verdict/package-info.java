@@ -1,5 +1,0 @@
-/** The rules that diagnose what is wrong with a slot, explain why, and say what to do first. */
-@NullMarked
-package org.outboxconnect.monitor.verdict;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The servers, slots and outboxes that the monitor is configured to watch. */
-@NullMarked
-package org.outboxconnect.monitor.watch;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,77 @@
+package org.outboxconnect.monitor.internal.metrics;
+
+import static io.prometheus.metrics.model.snapshots.Unit.SECONDS;
+
+import java.util.List;
+import org.outboxconnect.diagnosis.internal.sample.DeadLetters;
+import org.outboxconnect.diagnosis.internal.status.Finding;
+import org.outboxconnect.diagnosis.internal.status.MonitorStatus;
+import org.outboxconnect.diagnosis.internal.status.Subject;
+
+/** Metrics about findings and dead letters. */
+final class FindingMetrics {
+
+  static final Group<Finding> FINDINGS =
+      new Group<Finding>(
+              List.of("server", "finding", "slot", "schema", "table", "connector", "consumer"),
+              finding ->
+                  List.of(
+                      finding.subject().server(),
+                      finding.kind().label(),
+                      name(finding, Subject.Type.SLOT),
+                      finding.subject().schema(),
+                      name(finding, Subject.Type.OUTBOX),
+                      name(finding, Subject.Type.CONNECTOR),
+                      name(finding, Subject.Type.CONSUMER)),
+              finding -> false)
+          .lasting(
+              "outbox_finding_severity",
+              null,
+              "Severity of a current finding: 1 info, 2 warning, 3 critical. Labels that do not apply are empty",
+              finding ->
+                  switch (finding.severity()) {
+                    case OK -> null;
+                    case INFO -> 1;
+                    case WARNING -> 2;
+                    case CRITICAL -> 3;
+                  });
+
+  static final Group<Inbox> INBOXES =
+      new Group<Inbox>(
+              List.of("server", "schema", "consumer"),
+              inbox ->
+                  List.of(inbox.server().name(), inbox.rows().schema(), inbox.rows().consumer()),
+              inbox -> inbox.server().stale())
+          .gauge(
+              "outbox_inbox_parked_records",
+              null,
+              "Dead letters of a consumer and the records that wait behind them; absent if there are none. At most 100000 rows of an inbox are counted",
+              inbox -> inbox.rows().count())
+          .gauge(
+              "outbox_inbox_oldest_parked_age_seconds",
+              SECONDS,
+              "Age of the oldest of these records",
+              inbox -> Numbers.seconds(inbox.rows().oldest()));
+
+  /** The dead letters of one consumer. */
+  record Inbox(ScrapedServer server, DeadLetters rows) {
+    static List<Inbox> of(MonitorStatus status) {
+      return ScrapedServer.of(status).stream()
+          .flatMap(
+              server ->
+                  server
+                      .look()
+                      .flatMap(look -> look.sample().discovery().deadLetters().value())
+                      .orElse(List.of())
+                      .stream()
+                      .map(rows -> new Inbox(server, rows)))
+          .toList();
+    }
+  }
+
+  private FindingMetrics() {}
+
+  private static String name(Finding finding, Subject.Type type) {
+    return finding.subject().type() == type ? finding.subject().name() : "";
+  }
+}

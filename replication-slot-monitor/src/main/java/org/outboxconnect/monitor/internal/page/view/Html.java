@@ -1,0 +1,77 @@
+package org.outboxconnect.monitor.internal.page.view;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import gg.jte.html.HtmlInterceptor;
+import gg.jte.html.HtmlTemplateOutput;
+import gg.jte.html.OwaspHtmlTemplateOutput;
+import gg.jte.output.StringOutput;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Base64;
+import java.util.regex.Pattern;
+
+/** Renders templates with HTML escaping, and holds the style sheet that all pages share. */
+public final class Html {
+
+  private static final String RESOURCES = "/org/outboxconnect/monitor/internal/page/";
+
+  /**
+   * The style sheet, with Unix line ends. Browsers normalize line ends before they hash a style
+   * sheet, so with other line ends their hash would differ from {@link #STYLE_HASH}.
+   */
+  static final String STYLE = read("status.css").replace("\r\n", "\n");
+
+  /** The style sheet's hash, in the format of a content security policy. */
+  public static final String STYLE_HASH = sha256(STYLE);
+
+  /**
+   * Matches the characters that could disguise a name on the page: control characters, and Unicode
+   * characters that change the direction of text. {@link #render} replaces them.
+   */
+  private static final Pattern MISLEADING =
+      Pattern.compile(
+          "[\\p{Cc}&&[^\\r\\n\\t]]|[\\u061C\\u200E\\u200F\\u202A-\\u202E\\u2066-\\u2069]");
+
+  private Html() {}
+
+  /**
+   * The {@code render} method of a class that the template engine jte has generated from a
+   * template.
+   */
+  interface Template<T> {
+    void render(HtmlTemplateOutput out, HtmlInterceptor interceptor, T model);
+  }
+
+  @SuppressWarnings("NullAway") // jte accepts null as the HtmlInterceptor
+  static <T> String render(Template<T> template, T model) {
+    StringOutput out = new StringOutput();
+    template.render(new OwaspHtmlTemplateOutput(out), null, model);
+    return MISLEADING.matcher(out.toString()).replaceAll("\uFFFD");
+  }
+
+  static boolean exists(String resource) {
+    return Html.class.getResource(RESOURCES + resource) != null;
+  }
+
+  static String read(String resource) {
+    try (InputStream in = Html.class.getResourceAsStream(RESOURCES + resource)) {
+      return new String(requireNonNull(in, resource).readAllBytes(), UTF_8);
+    } catch (IOException unreadable) {
+      throw new UncheckedIOException(unreadable);
+    }
+  }
+
+  private static String sha256(String text) {
+    try {
+      byte[] hash = MessageDigest.getInstance("SHA-256").digest(text.getBytes(UTF_8));
+      return "sha256-" + Base64.getEncoder().encodeToString(hash);
+    } catch (NoSuchAlgorithmException impossible) {
+      throw new IllegalStateException(impossible);
+    }
+  }
+}

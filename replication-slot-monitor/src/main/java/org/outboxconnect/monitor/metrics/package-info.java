@@ -1,5 +1,0 @@
-/** Exposes the monitor's status as Prometheus metrics. */
-@NullMarked
-package org.outboxconnect.monitor.metrics;
-
-import org.jspecify.annotations.NullMarked;

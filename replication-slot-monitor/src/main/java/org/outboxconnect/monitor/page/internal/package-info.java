@@ -1,5 +1,0 @@
-/** View models for the templates in {@code src/main/jte}, which are compiled into this package. */
-@NullMarked
-package org.outboxconnect.monitor.page.internal;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,90 @@
+package org.outboxconnect.diagnosis.internal.rules;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.outboxconnect.monitor.Look.MB;
+import static org.outboxconnect.monitor.Scene.says;
+
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
+import org.outboxconnect.diagnosis.internal.sample.Lsn;
+import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
+import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
+import org.outboxconnect.monitor.Scene;
+
+/** A slot that needs a spill, and one that spills keep moving while nothing is delivered. */
+class SpillVerdictsTest {
+
+  private static final Duration LONG = Duration.ofMinutes(20);
+
+  private final Scene scene = Scene.healthy();
+
+  @Test
+  void should_offer_a_spill_only_when_the_slot_is_at_risk_and_its_connector_can_send_it() {
+    scene.look.relay = late("cdc", null);
+    assertThat(scene.next(Scene.NOBODY).judgement().actions()).hasSize(3);
+
+    scene.look.cap(1_024 * MB);
+    assertThat(scene.run(LONG, Scene.NOBODY).judgement().actions())
+        .last()
+        .isEqualTo(Commands.SPILL + "`outboxctl spill --outbox public.outbox`");
+
+    scene.look.relay = late("unknown", null);
+    assertThat(scene.next(Scene.NOBODY).judgement().actions()).hasSize(3);
+  }
+
+  @Test
+  void should_not_take_a_moving_slot_for_delivery_when_spilled_events_wait() {
+    scene.look.relay = late("cdc", null);
+
+    assertThat(scene.run(LONG, look -> look.write(MB).consume()).judgement().verdict())
+        .isEqualTo(Verdict.LAGGING);
+    assertThat(scene.run(LONG, look -> look.write(MB).consume().leave()))
+        .matches(says(Verdict.NO_CONSUMER, Severity.CRITICAL));
+  }
+
+  @Test
+  void should_report_a_slot_ahead_of_connect_only_when_something_else_has_moved_it() {
+    scene.look.connector =
+        new ConnectSample("outbox", "PAUSED", List.of(), new Lsn(scene.look.confirmed));
+
+    scene.look.relay = late("cdc", null);
+    assertThat(scene.run(LONG, look -> look.write(MB).consume()).judgement(Verdict.GAP)).isEmpty();
+    scene.look.relay = late("cdc", "it was recreated or advanced");
+    assertThat(scene.next(look -> look.write(MB).consume()).judgement(Verdict.GAP)).isPresent();
+  }
+
+  @Test
+  void should_advise_resuming_instead_of_more_cpu_when_the_connector_is_paused() {
+    scene.look.connector = new ConnectSample("outbox", "PAUSED", List.of(), null);
+    scene.look.relay = late("cdc", null);
+
+    assertThat(
+            scene
+                .run(LONG, look -> look.write(MB).consume())
+                .judgement(Verdict.LAGGING)
+                .orElseThrow()
+                .actions())
+        .anyMatch(action -> action.contains("Resume"))
+        .noneMatch(action -> action.contains("CPU"));
+  }
+
+  private static RelayStatus late(String relay, String possibleGap) {
+    return new RelayStatus(
+        "public",
+        "public.outbox",
+        relay,
+        List.of("outbox"),
+        false,
+        LONG,
+        LONG,
+        LONG,
+        WaitingRows.NONE,
+        new RelayStatus.Parked(0, "", ""),
+        new RelayStatus.Errors(0, "", null),
+        0,
+        null,
+        possibleGap);
+  }
+}

@@ -1,0 +1,351 @@
+package org.outboxconnect.monitor.internal.run;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.outboxconnect.monitor.Look.MB;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.outboxconnect.contract.internal.postgresql.GapNotes;
+import org.outboxconnect.contract.internal.postgresql.PossibleGap;
+import org.outboxconnect.diagnosis.internal.checkup.SampleProcessor;
+import org.outboxconnect.diagnosis.internal.forecast.Limits;
+import org.outboxconnect.diagnosis.internal.history.ServerHistory;
+import org.outboxconnect.diagnosis.internal.rules.Assessor;
+import org.outboxconnect.diagnosis.internal.rules.FindingKind;
+import org.outboxconnect.diagnosis.internal.rules.Thresholds;
+import org.outboxconnect.diagnosis.internal.sample.Capture;
+import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
+import org.outboxconnect.diagnosis.internal.sample.Discovery;
+import org.outboxconnect.diagnosis.internal.sample.Lsn;
+import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
+import org.outboxconnect.diagnosis.internal.sample.OutboxStatistics;
+import org.outboxconnect.diagnosis.internal.sample.Publication;
+import org.outboxconnect.diagnosis.internal.sample.Reading;
+import org.outboxconnect.diagnosis.internal.sample.ServerSample;
+import org.outboxconnect.diagnosis.internal.sample.StandaloneTable;
+import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
+import org.outboxconnect.diagnosis.internal.status.Finding;
+import org.outboxconnect.diagnosis.internal.status.MonitorStatus;
+import org.outboxconnect.diagnosis.internal.status.ServerStatus;
+import org.outboxconnect.diagnosis.internal.watch.Expectations;
+import org.outboxconnect.monitor.Look;
+import org.outboxconnect.monitor.Scene;
+import org.outboxconnect.monitor.internal.config.SlotSelection;
+
+/** The findings of a one-table setup, from samples that are 15 seconds apart. */
+class OneTableTest {
+
+  private static final String HEARTBEAT =
+      "SELECT pg_logical_emit_message(true, 'outbox-heartbeat', '')";
+
+  private final Look look = new Look();
+  private final SampleProcessor processor =
+      new SampleProcessor(
+          SlotSelection.ALL::selects,
+          new Assessor(new Expectations(Set.of()), Limits.UNKNOWN, Thresholds.DEFAULTS),
+          new ServerHistory());
+  private String database = "app";
+  private List<String> publications = List.of("outbox");
+  private List<OutboxSample> configured = List.of();
+  private GapNotes notes = GapNotes.NONE;
+  private Discovery discovery;
+  private MonitorStatus status;
+  private Map<String, ConnectSample> otherConnectors = Map.of();
+
+  @Test
+  void should_raise_no_finding_while_the_connector_confirms_once_a_minute() {
+    look.connector = connector("outbox", HEARTBEAT, null);
+
+    for (int poll = 1; poll <= 120; poll++) {
+      look.inserted++;
+      look.write(MB).decode().reply();
+      assertThat(poll % 5 == 0 ? poll(Look::consume) : poll(unchanged -> {})).isEmpty();
+    }
+
+    assertThat(watchedSlots()).containsExactly("outbox");
+  }
+
+  @Test
+  void should_report_late_events_after_a_minute_without_a_connector_however_little_was_written() {
+    pollHealthy();
+    look.leave().write(300);
+
+    assertThat(run(Duration.ofSeconds(60), idle -> {})).isEmpty();
+    assertThat(run(Duration.ofSeconds(30), idle -> {}))
+        .contains(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD);
+    assertThat(status.findings().get(0).cause()).contains("no connector is connected");
+  }
+
+  @Test
+  void should_not_say_ok_when_the_connector_left_before_the_first_poll() {
+    look.leave();
+
+    assertThat(run(Duration.ofSeconds(30), idle -> {})).contains(FindingKind.STATUS_UNKNOWN);
+    assertThat(status.findings().get(0).cause()).contains("no connector is connected");
+  }
+
+  @Test
+  void should_wait_three_minutes_for_a_connected_connector() {
+    Consumer<Look> unconfirmed = each -> each.write(10_000).decode().reply().inserted++;
+    pollHealthy();
+
+    assertThat(run(Duration.ofMinutes(3), unconfirmed)).isEmpty();
+    assertThat(run(Duration.ofSeconds(75), unconfirmed))
+        .contains(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD);
+  }
+
+  @Test
+  void should_find_a_slot_with_another_name_only_through_its_connector() {
+    publications = List.of("events");
+    assertThat(pollHealthy()).isEmpty();
+    assertThat(watchedSlots()).isEmpty();
+
+    look.connector = connector("other", "", null);
+    assertThat(pollHealthy()).isEmpty();
+    assertThat(watchedSlots()).isEmpty();
+
+    look.connector = connector("events", "", null);
+    pollHealthy();
+    assertThat(watchedSlots()).containsExactly("outbox");
+
+    look.connector = null;
+    assertThat(poll(each -> each.present = false)).contains(FindingKind.SLOT_MISSING);
+    assertThat(watchedSlots()).containsExactly("outbox");
+  }
+
+  @Test
+  void should_report_a_slot_as_missing_only_while_the_database_has_none() {
+    publications = List.of("events");
+
+    assertThat(poll(each -> each.present = false)).contains(FindingKind.SLOT_MISSING);
+    assertThat(poll(each -> each.present = true)).isEmpty();
+  }
+
+  @Test
+  void should_not_take_the_slot_of_another_database() {
+    database = "staging";
+
+    assertThat(pollHealthy()).isEmpty();
+    assertThat(watchedSlots()).isEmpty();
+  }
+
+  @Test
+  void should_keep_its_own_slot_beside_a_connector_that_reads_a_publication_of_the_same_name() {
+    look.connector = connector("outbox", HEARTBEAT, null);
+    otherConnectors = Map.of("billing", connector("outbox", HEARTBEAT, null));
+
+    pollHealthy();
+
+    assertThat(watchedSlots()).containsExactly("outbox");
+  }
+
+  @Test
+  void should_notice_a_publication_that_was_dropped_before_the_first_poll() {
+    publications = List.of();
+    look.connector = connector("outbox", HEARTBEAT, null);
+
+    assertThat(pollHealthy()).containsExactly(FindingKind.PUBLICATION_WRONG);
+  }
+
+  @Test
+  void should_leave_a_configured_table_to_a_full_installation_whose_status_is_hidden() {
+    configured = List.of(table().relayedBy("outbox", "outbox"));
+    pollHealthy();
+    assertThat(watchedSlots()).containsExactly("outbox");
+
+    discovery =
+        new Discovery(
+            true,
+            Reading.unknown(Reading.Reason.MISSING_PRIVILEGE, "outbox_monitor"),
+            Discovery.NONE.deadLetters(),
+            null);
+
+    assertThat(pollHealthy()).containsExactly(FindingKind.STATUS_UNKNOWN);
+    assertThat(watchedSlots()).isEmpty();
+  }
+
+  static Stream<Arguments> faults() {
+    return Stream.of(
+        fault(FindingKind.SLOT_LOST, test -> test.look.lose()),
+        fault(FindingKind.SLOT_MISSING, test -> test.look.present = false),
+        fault(FindingKind.NO_CONSUMER, test -> test.look.leave().write(MB)),
+        fault(FindingKind.HORIZON, test -> test.look.catalogXminAge = 60_000_000),
+        fault(FindingKind.PUBLICATION_WRONG, test -> test.publications = List.of()),
+        fault(FindingKind.IDLE_PINNED, test -> test.look.write(2 * MB).decode().reply()),
+        fault(
+            FindingKind.COMMIT_BLOCKED,
+            test ->
+                test.look.write(500).decode().reply().connector =
+                    connector("outbox", HEARTBEAT, null)),
+        fault(FindingKind.GAP, test -> test.look.connector = connector("outbox", "", new Lsn(1))),
+        fault(
+            FindingKind.OFFSET_BEYOND_WAL,
+            test -> test.look.connector = connector("outbox", "", new Lsn(Long.MAX_VALUE))),
+        fault(
+            FindingKind.CONNECTOR_SKIPS_OUTBOX,
+            test -> test.look.connector = connector("other", "", null)));
+  }
+
+  private static Arguments fault(FindingKind kind, Consumer<OneTableTest> change) {
+    return Arguments.of(kind, change);
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @MethodSource("faults")
+  void should_advise_nothing_that_the_setup_lacks(FindingKind kind, Consumer<OneTableTest> fault) {
+    pollHealthy();
+
+    assertThat(run(Duration.ofMinutes(6), each -> fault.accept(this))).contains(kind);
+
+    for (Finding finding : status.findings()) {
+      assertThat(finding.cause() + finding.actions())
+          .doesNotContainPattern(
+              "outboxctl|outbox_|safety cop|fallback|schema/(admin|recovery)|slot-recovery|OutboxCdcSource|outbox-debezium");
+    }
+  }
+
+  @Test
+  void should_name_a_gap_until_it_is_acknowledged_although_the_offset_is_rarely_read() {
+    PossibleGap gap = new PossibleGap(look.now.minusSeconds(600), look.now);
+    look.connector = ours(new Lsn(look.head), gap);
+    assertThat(poll(idle -> {})).containsExactly(FindingKind.POSSIBLE_GAP);
+
+    look.connector = ours(null, null);
+    assertThat(pollHealthy()).containsExactly(FindingKind.POSSIBLE_GAP);
+    look.connector = null;
+    assertThat(pollHealthy()).containsExactly(FindingKind.POSSIBLE_GAP);
+    assertThat(status.findings().get(0).cause()).contains(gap.period());
+
+    notes = new GapNotes(null, look.now);
+    assertThat(pollHealthy()).isEmpty();
+    look.connector = ours(null, gap);
+    assertThat(pollHealthy()).isEmpty();
+  }
+
+  static Stream<Arguments> faultsOfOurClass() {
+    return Stream.of(
+        fault(FindingKind.SLOT_LOST, test -> test.look.lose()),
+        fault(FindingKind.SLOT_MISSING, test -> test.look.present = false),
+        fault(FindingKind.PUBLICATION_WRONG, test -> test.publications = List.of()),
+        fault(FindingKind.GAP, test -> test.look.leave().connector = ours(new Lsn(1), null)),
+        fault(
+            FindingKind.NO_CONSUMER,
+            test -> test.look.leave().connector = ours(new Lsn(Long.MAX_VALUE), null)));
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @MethodSource("faultsOfOurClass")
+  void should_never_advise_to_stop_our_class_or_to_delete_its_offsets(
+      FindingKind kind, Consumer<OneTableTest> fault) {
+    look.connector = ours(null, null);
+    pollHealthy();
+
+    assertThat(run(Duration.ofMinutes(6), each -> fault.accept(this)))
+        .contains(kind)
+        .doesNotContain(FindingKind.OFFSET_BEYOND_WAL);
+
+    for (Finding finding : status.findings()) {
+      assertThat(finding.actions().toString()).doesNotContainPattern("(?i)stop the|offsets");
+    }
+  }
+
+  @Test
+  void should_advise_to_delete_the_offsets_of_debeziums_class_after_the_repair() {
+    look.connector = connector("outbox", HEARTBEAT, null);
+    pollHealthy();
+
+    poll(Look::lose);
+
+    assertThat(status.findings().get(0).actions().toString())
+        .containsSubsequence("schema/one-table/repair.sql", "delete its offsets");
+  }
+
+  private static ConnectSample ours(Lsn offset, PossibleGap gap) {
+    return new ConnectSample(
+        "outbox",
+        ConnectSample.RUNNING,
+        List.of(new ConnectSample.Task(0, ConnectSample.RUNNING, "worker")),
+        offset,
+        Set.of(),
+        new Capture(Map.of(), true),
+        null,
+        null,
+        gap);
+  }
+
+  private static ConnectSample connector(String publication, String heartbeat, Lsn offset) {
+    return new ConnectSample(
+        "outbox",
+        ConnectSample.RUNNING,
+        List.of(new ConnectSample.Task(0, ConnectSample.RUNNING, "worker")),
+        offset,
+        Set.of(),
+        new Capture(Map.of("publication.name", publication, "heartbeat.action.query", heartbeat)));
+  }
+
+  private StandaloneTable table() {
+    return new StandaloneTable(
+        database,
+        "public",
+        "outbox",
+        new OutboxStatistics(0, 0, look.inserted, 0),
+        publications.stream().map(name -> new Publication(name, true, true, true, notes)).toList(),
+        Set.copyOf(publications),
+        !publications.isEmpty(),
+        Reading.known(WaitingRows.NONE));
+  }
+
+  private List<String> watchedSlots() {
+    return status.outboxes().stream().map(each -> each.outbox().sample().watch().slot()).toList();
+  }
+
+  private List<FindingKind> run(Duration time, Consumer<Look> change) {
+    List<FindingKind> last = List.of();
+    for (Instant end = look.now.plus(time); look.now.isBefore(end); ) {
+      last = poll(change);
+    }
+    return last;
+  }
+
+  private List<FindingKind> pollHealthy() {
+    return poll(each -> each.write(MB).consume());
+  }
+
+  private List<FindingKind> poll(Consumer<Look> change) {
+    look.now = look.now.plus(Scene.STEP);
+    change.accept(look);
+    ServerSample seen = look.sample();
+    Map<String, ConnectSample> connectors = new HashMap<>(seen.connectors());
+    connectors.putAll(otherConnectors);
+    ServerSample sample =
+        new ServerSample(
+            seen.takenAt(),
+            seen.postgres(),
+            seen.slots(),
+            seen.around(),
+            configured,
+            connectors,
+            discovery == null ? Discovery.NONE.with(List.of(table()), Set.of(), false) : discovery);
+    ServerStatus server =
+        new ServerStatus(
+            "shop",
+            processor.process(sample, Duration.ZERO).look(),
+            null,
+            look.now,
+            1,
+            0,
+            List.of());
+    status = new MonitorStatus(look.now, Scene.STEP, List.of(server), List.of(), List.of());
+    return status.findings().stream().map(Finding::kind).toList();
+  }
+}
