@@ -44,4 +44,4 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_set_copy_after(text, regclass) IS
-  'Sets how long Kafka may acknowledge nothing before writers also store a safety copy of each transient event: an interval, `never`, or `default`. That is 30 seconds, or longer if the connector reports less often. With `0s`, every event is copied. It needs OutboxCdcSource 0.6.0 or later.';
+  'Sets how long Kafka may acknowledge nothing before writers also store a safety copy of each transient event: an interval, `never`, or `default`. That is 30 seconds, or longer if the connector reports less often. With `0s`, every event is copied. It needs OutboxCdcSource.';

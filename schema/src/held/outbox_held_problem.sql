@@ -28,7 +28,7 @@ AS $function$
   LATERAL (SELECT FROM outbox_home.outbox_held WHERE slot_name = known.slot_name AND place > 0 AND outbox_table = outbox LIMIT 1) AS held
   UNION ALL
   SELECT 'held_stranded', format(
-    'Events of %s were spilled from slot "%s", but no connector sends them, and later events can pass them. Run OutboxCdcSource 0.5.0 or later on that slot until they are delivered (docs/operations/undeliverable-events.md).',
+    'Events of %s were spilled from slot "%s", but no connector sends them, and later events can pass them. Run OutboxCdcSource on that slot until they are delivered (docs/operations/undeliverable-events.md).',
     outbox, known.slot_name)
   FROM (
     SELECT slot_name FROM outbox_home.outbox_spills

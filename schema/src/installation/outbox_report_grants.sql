@@ -2,22 +2,13 @@
 -- depend on them. It is called by outbox_create, by outboxctl doctor, and at the end of admin/1_roles.sql, the script that
 -- creates the roles and assigns the owner.
 --
--- The function also repairs or rejects what an outdated admin/1_roles.sql has done. An "installation" is a schema in which
--- the outbox migrations ran. It belongs either to the shared role outbox_owner, or to a role of its own, such as
--- outbox_owner_shop. An outdated script gives all functions to the shared role. However, it knows only the tables that
--- existed in its own release, so newer tables keep their previous owner.
---
 -- The function takes these steps:
 --
--- 1. It calls outbox_align_owners, which gives those newer tables to the owner of the functions. This step is skipped if
---    the transaction has written nothing. The caller then cannot have changed an owner, and only wants the warnings.
--- 2. It raises an error if an outdated script has tried to give the shared role an installation that has its own role. In
---    that case, outbox_align_owners has returned the installation's own role, which is kept in the variable "displaced".
--- 3. It finds the roles that back the database up. The candidates come from outbox_dump_roles, which lists the roles that
+-- 1. It finds the roles that back the database up. The candidates come from outbox_dump_roles, which lists the roles that
 --    have been granted the privileges to dump the installation. A candidate is a backup role if it owns the database, or if
 --    it can read all tables apart from those of the system and of extensions. A backup has to read everything, so the
 --    SELECT privileges of a backup role are not reported. Its other privileges are reported.
--- 4. It raises one warning for each grantee that has privileges to report, except for the roles that admin/1_roles.sql
+-- 2. It raises one warning for each grantee that has privileges to report, except for the roles that admin/1_roles.sql
 --    creates. The warning's hint has the REVOKE commands.
 CREATE FUNCTION outbox_report_grants(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
@@ -25,21 +16,8 @@ SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
   other record;
-  displaced regrole;
   backup_roles oid[];
 BEGIN
-  -- Released versions of admin/1_roles.sql end with this call, and know only the tables of their time. A caller that has
-  -- written nothing only wants the report.
-  IF pg_current_xact_id_if_assigned() IS NOT NULL THEN
-    displaced := outbox_home.outbox_align_owners();
-  END IF;
-  IF displaced IS NOT NULL THEN
-    RAISE EXCEPTION USING
-      ERRCODE = 'object_not_in_prerequisite_state',
-      MESSAGE = format('The installation of %s has its own roles, such as %s, and cannot belong to the shared role outbox_owner. Nothing was changed.', outbox, displaced),
-      HINT = 'Use outboxctl install or admin/1_roles.sql of the current release.';
-  END IF;
-
   -- A role that backs the database up has to read everything. Any other privilege that it has is still reported.
   backup_roles := ARRAY(
     SELECT reader::oid FROM outbox_home.outbox_dump_roles() AS reader
@@ -72,4 +50,4 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_report_grants(regclass) IS
-  'Private: completes a change of owner, and warns about each grantee that is neither a role of admin/1_roles.sql nor a backup role.';
+  'Private: warns about each grantee that is neither a role of admin/1_roles.sql nor a backup role.';

@@ -1,8 +1,8 @@
 -- Sets the owner and the initial privileges of new outbox objects. This block is a template, which scripts/migration copies
 -- into the installation script and into each migration that adds objects. In each copy, new_names is filled with the names
--- of the new objects, and routines_by_role with the new routines that each kind of role needs. The block has four steps:
+-- of the new objects, and routines_by_role with the new routines that each kind of role needs. The block has three steps:
 --
--- 1. It makes the owner of the table "outbox" the owner of each new object. It also revokes the privileges of PUBLIC, with
+-- 1. It gives each new object to the owner of the installation's functions. It also revokes the privileges of PUBLIC, with
 --    two exceptions. The objects in keeps_default_privileges keep their privileges. And PUBLIC may execute
 --    outbox_check_event, because a CHECK constraint calls that function whenever any role inserts or changes an outbox row.
 -- 2. It lets the roles that make backups read the new tables, because pg_dump fails if it cannot read a table.
@@ -10,8 +10,6 @@
 --    admin/1_roles.sql grants these privileges, but the programs must keep working until an administrator reruns that
 --    script. To find the roles, the block uses typical_routine, which names one routine for each kind of role. For example,
 --    a role that may already call outbox_cleanup is taken to be a housekeeper, and gets the new routines for housekeepers.
--- 4. It adds the new names to the list that the function outbox_object_names returns. The tools of earlier releases use
---    that list to find our objects.
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
@@ -26,7 +24,7 @@ DECLARE
   object record;
 BEGIN
   SET LOCAL search_path = pg_catalog, pg_temp;
-  SELECT relowner INTO STRICT owner FROM pg_class WHERE oid = $name$outbox_home.outbox$name$::regclass;
+  SELECT proowner INTO STRICT owner FROM pg_proc WHERE oid = $name$outbox_home.outbox_installed_version()$name$::regprocedure;
   FOR object IN
     SELECT name, coalesce('TABLE ' || relation, 'ROUTINE ' || routine) AS identity
     FROM outbox_home.outbox_installed_objects() WHERE name = ANY (new_names)
@@ -54,10 +52,6 @@ BEGIN
     EXECUTE format('GRANT EXECUTE ON ROUTINE %s TO %s', object.routine, object.grantee);
   END LOOP;
 
-  -- Released tools find our objects in this list.
-  EXECUTE format(
-    'CREATE OR REPLACE FUNCTION %s RETURNS name[] LANGUAGE sql STABLE AS %L', $name$outbox_home.outbox_object_names()$name$,
-    format('SELECT %L::pg_catalog.name[]', ARRAY(SELECT DISTINCT unnest(outbox_home.outbox_object_names() || new_names) ORDER BY 1)));
   PERFORM set_config('search_path', callers_path, true);
 END
 $block$;

@@ -9,7 +9,7 @@ SET search_path = pg_catalog, pg_temp
 AS $function$
   SELECT CASE
     WHEN served.publication IS NULL OR spills.is_served IS NOT TRUE
-      THEN 'its connector does not send spilled events: only OutboxCdcSource 0.5.0 or later does, once it has run on the slot'
+      THEN 'its connector does not send spilled events: only OutboxCdcSource does, once it has run on the slot'
     WHEN served.is_switching THEN 'one of its outboxes is switching between relays, and the polling relay sends no spilled events'
     WHEN outbox_home.outbox_slot_check(heartbeat, slot, served.publication, NULL::text) NOT IN ('publication_incomplete', 'slot_unproven')
       THEN outbox_home.outbox_shard_obstacle(heartbeat, slot, served.publication, NULL::text)

@@ -34,8 +34,8 @@
 -- 5. It runs the code in "statements". That code can rely on six arrays of the same length, no NULL among the IDs, and no
 --    header that names a topic.
 --
--- The tools of earlier releases find an outbox by searching the source of its write functions for the following text, so
--- the generated body must keep it: "coalesce(given.id, SCHEMA.outbox_uuidv7()".
+-- outboxctl and admin/1_roles.sql find the installation of an outbox by searching the source of its write functions for the
+-- following text, so the generated body must keep it: "coalesce(given.id, SCHEMA.outbox_uuidv7()".
 CREATE FUNCTION outbox_template_array_form(entry outbox_registry, parts jsonb, statements text) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -2,9 +2,6 @@
 -- statement calls outbox_refuse_trigger, which is passed as refuse_trigger and raises the error. "seen" is an SQL
 -- expression for the number of affected rows. outbox_template_parts uses the statement for the array form, which is the
 -- overload that writes several events.
---
--- The tools of earlier releases detect schema version V20 by the existence of outbox_template_refusal, so this function
--- must not be removed.
 CREATE FUNCTION outbox_template_refusal(outbox regclass, refuse_trigger regproc, seen text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -142,7 +142,7 @@ final class MigrationWriter {
       throws SQLException {
     String query =
         "SELECT proname, pg_get_functiondef(oid), obj_description(oid, 'pg_proc') FROM pg_proc"
-            + " WHERE pronamespace = current_schema()::regnamespace AND proname <> 'outbox_object_names'";
+            + " WHERE pronamespace = current_schema()::regnamespace";
     List<String> installed = migrated.texts(query);
     Set<String> changed = new HashSet<>();
     wanted.texts(query).stream()

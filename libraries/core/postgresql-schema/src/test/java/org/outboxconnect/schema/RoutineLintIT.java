@@ -54,7 +54,7 @@ class RoutineLintIT {
           "CREATE SCHEMA lint; CREATE EXTENSION plpgsql_check SCHEMA lint",
           "CREATE FUNCTION planted() RETURNS void LANGUAGE plpgsql AS 'BEGIN PERFORM typo FROM outbox; END'");
 
-      assertThat(names).contains("outbox_align_owners");
+      assertThat(names).contains("outbox_report_grants");
       assertThat(Sql.texts(connection, FINDINGS, names))
           .containsExactly("planted|1|column \"typo\" does not exist");
     }

@@ -35,17 +35,16 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
       "run `outboxctl recover`, which registers the outboxes again after a TRUNCATE";
 
   /**
-   * Finds the installation's tables and views that the owner of the installation's functions cannot
-   * use. The query needs the names of the installation's objects, which the function {@code
-   * outbox_object_names} lists. Few roles may call that function, so the query reads the list from
-   * the function's source code instead.
+   * Finds the tables and views that the owner of the installation's functions cannot use. The
+   * parameters are arrays of the objects' names and of their columns. The columns tell our objects
+   * from the user's, which can have the name of a table that only a later migration creates.
    */
   private static final String HAS_SPLIT_OWNERS =
       """
-      SELECT true FROM pg_class AS class, pg_proc AS list
-      WHERE list.oid = to_regprocedure('outbox_object_names()') AND relnamespace = list.pronamespace AND relkind IN ('r', 'v')
-        AND relname = ANY (substring(list.prosrc FROM '[{].*[}]')::name[]) AND NOT pg_has_role(list.proowner, relowner, 'USAGE')
-        AND relname = ANY (?::name[])
+      SELECT true FROM pg_class AS class, pg_proc AS routine, unnest(?::name[], ?::text[]) AS ours (name, columns)
+      WHERE routine.oid = to_regprocedure('outbox_regenerate(regclass)') AND relnamespace = pronamespace AND relkind IN ('r', 'v')
+        AND relname = ours.name AND NOT pg_has_role(proowner, relowner, 'USAGE')
+        AND ARRAY(SELECT attname::text FROM pg_attribute WHERE attrelid = class.oid) @> string_to_array(ours.columns, ' ')
       """;
 
   /**
@@ -113,12 +112,15 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
    * tables have different owners.
    */
   public boolean hasSplitOwners() throws SQLException {
-    String[] tables =
+    List<SchemaObject> shared =
         SchemaHistory.OUTBOX.created().stream()
             .filter(SchemaObject::isTableOrView)
-            .map(SchemaObject::name)
-            .toArray(String[]::new);
-    return database.holds(HAS_SPLIT_OWNERS, (Object) tables);
+            .filter(table -> !table.name().matches("outbox|outbox_parked"))
+            .toList();
+    return database.holds(
+        HAS_SPLIT_OWNERS,
+        shared.stream().map(SchemaObject::name).toArray(String[]::new),
+        shared.stream().map(table -> String.join(" ", table.shape())).toArray(String[]::new));
   }
 
   /**
@@ -127,7 +129,7 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
   public void requireOneOwner() {
     if (database.call(this::hasSplitOwners)) {
       throw PostgresClient.refused(
-          "The outbox's functions and tables have different owners, so writes fail. The admin/1_roles.sql of an earlier release causes that",
+          "The outbox's functions and tables have different owners, so writes fail",
           "run `outboxctl install`, which repairs the owners");
     }
   }

@@ -42,9 +42,7 @@ record InheritedPrivileges(JdbcTemplate jdbc, List<String> logins) {
   private static final String GENERATED =
       """
       UNION SELECT CASE kind WHEN 'TABLE' THEN pg_catalog.to_regclass(name) END,
-        CASE kind WHEN 'ROUTINE' THEN pg_catalog.to_regprocedure(name) END FROM outbox_grants('outbox')
-      UNION SELECT NULL, oid::regprocedure FROM pg_catalog.pg_proc -- the empty procedure of outbox_align_owners
-      WHERE oid = pg_catalog.to_regprocedure('outbox_emit()') AND pg_catalog.strpos(prosrc, '-- Made by outbox_create') > 0""";
+        CASE kind WHEN 'ROUTINE' THEN pg_catalog.to_regprocedure(name) END FROM outbox_grants('outbox')""";
 
   /** Its arguments are the part's name, further objects, the logins and the holders. */
   private static final String REVOKE =
