@@ -14,9 +14,9 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.OutboxWriter;
-import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.StoreAdmin;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.StoreAdmin;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 
 /** The shop in a document store. */
 final class DocumentShop extends Shop implements AutoCloseable {

@@ -7,7 +7,7 @@ import javax.sql.DataSource;
 import org.outboxconnect.sql.SqlMigrator;
 import org.outboxconnect.sql.internal.UrlDataSource;
 import org.outboxconnect.stack.sql.SqlDatabaseServer;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 
 /** The shop in a database other than PostgreSQL, with one login for everybody. */
 final class StoreDemoDatabase extends DemoDatabase {

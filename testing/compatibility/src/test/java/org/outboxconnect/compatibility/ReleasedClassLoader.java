@@ -107,6 +107,7 @@ final class ReleasedClassLoader extends URLClassLoader {
         return null;
       }
       return current
+          .replace("/storeadmin/internal/", "/storeadmin/")
           .replace("/diagnosis/internal/observe/", "/monitor/probe/")
           .replace("/diagnosis/internal/rules/", "/monitor/verdict/")
           .replace("/diagnosis/internal/", "/monitor/")

@@ -24,9 +24,9 @@ import org.outboxconnect.mongodb.MongoInbox;
 import org.outboxconnect.mongodb.MongoOutbox;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.sql.SqlDatabaseServer;
-import org.outboxconnect.storeadmin.Installable;
-import org.outboxconnect.storeadmin.StoreAdmin;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.Installable;
+import org.outboxconnect.storeadmin.internal.StoreAdmin;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
 import software.amazon.awssdk.services.dynamodb.model.TransactWriteItemsRequest;
 

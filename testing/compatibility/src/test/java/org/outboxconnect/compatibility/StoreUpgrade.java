@@ -22,8 +22,8 @@ import org.outboxconnect.stack.document.FirestoreEmulator;
 import org.outboxconnect.stack.document.MotoServer;
 import org.outboxconnect.stack.process.ChildProcess;
 import org.outboxconnect.stack.process.JavaCommand;
-import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.StoreAdmin;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.StoreAdmin;
 
 /**
  * A release leaves published, waiting, parked and held events, inbox entries and the lease of a

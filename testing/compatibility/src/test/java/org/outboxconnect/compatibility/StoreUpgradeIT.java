@@ -22,7 +22,7 @@ import org.outboxconnect.stack.document.MongoServer;
 import org.outboxconnect.stack.document.MotoServer;
 import org.outboxconnect.stack.sql.SqlDatabaseServer;
 import org.outboxconnect.stack.sql.SqlProduct;
-import org.outboxconnect.storeadmin.StoreAdmin;
+import org.outboxconnect.storeadmin.internal.StoreAdmin;
 import org.outboxconnect.testing.RequiredTool;
 import org.postgresql.ds.PGSimpleDataSource;
 import software.amazon.awssdk.regions.Region;

@@ -1,6 +1,7 @@
 package org.outboxconnect.storecontract;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.outboxconnect.storecontract.internal.Waiting.await;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -13,18 +14,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.storecontract.OutboxUnderTest.Relay;
 import org.outboxconnect.storecontract.OutboxUnderTest.Transaction;
+import org.outboxconnect.storecontract.internal.RecordComparison;
 
 /**
  * The behaviour that every store must have, on every host. Extend it in a JUnit 5 test. It needs a
@@ -33,7 +33,6 @@ import org.outboxconnect.storecontract.OutboxUnderTest.Transaction;
 @SuppressWarnings({"try", "UnusedVariable"}) // relays and faults work in the background
 public abstract class StoreContract {
 
-  private static final Duration DEADLINE = Duration.ofSeconds(90);
   private static final int BUCKETS = 64;
 
   private final String type = "contract-" + UUID.randomUUID();
@@ -417,16 +416,5 @@ public abstract class StoreContract {
       }
     }
     assertThat(firstDeliveries).isEqualTo(writers.committed);
-  }
-
-  /** The pauses grow, because frequent looks would slow down a store that is slow already. */
-  static void await(String what, Callable<Boolean> condition) {
-    Awaitility.await(what)
-        .pollInSameThread()
-        .pollDelay(Duration.ZERO)
-        .pollInterval(
-            (count, last) -> Duration.ofMillis(Math.min(1_000, Math.max(100, 20L * count))))
-        .atMost(DEADLINE)
-        .until(condition);
   }
 }

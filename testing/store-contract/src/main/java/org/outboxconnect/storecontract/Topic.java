@@ -1,6 +1,7 @@
 package org.outboxconnect.storecontract;
 
 import static java.util.Objects.requireNonNull;
+import static org.outboxconnect.storecontract.internal.Waiting.await;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -38,7 +39,7 @@ final class Topic implements AutoCloseable {
     this.name = name;
     admin = Admin.create(Map.of("bootstrap.servers", bootstrapServers));
     admin.createTopics(List.of(new NewTopic(name, Optional.of(2), Optional.empty()))).all().get();
-    StoreContract.await("the topic", () -> admin.listTopics().names().get().contains(name));
+    await("the topic", () -> admin.listTopics().names().get().contains(name));
     consumer =
         new KafkaConsumer<>(
             Map.of(
@@ -62,7 +63,7 @@ final class Topic implements AutoCloseable {
             Map.of(topic, List.of(new AlterConfigOp(limit, AlterConfigOp.OpType.SET))))
         .all()
         .get();
-    StoreContract.await(
+    await(
         "the topic's new limit",
         () ->
             admin.describeConfigs(List.of(topic)).all().get().values().stream()

@@ -25,10 +25,10 @@ import org.outboxconnect.operations.internal.cli.Json;
 import org.outboxconnect.operations.internal.cli.Terminal;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.process.Wait;
-import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.Replays;
-import org.outboxconnect.storeadmin.StoreAdmin;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.Replays;
+import org.outboxconnect.storeadmin.internal.StoreAdmin;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 
 /** What the common commands do in every store. */
 @Tag("ci")

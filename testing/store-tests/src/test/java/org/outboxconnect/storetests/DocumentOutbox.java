@@ -14,8 +14,8 @@ import org.outboxconnect.document.internal.Items;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.net.TcpProxy;
 import org.outboxconnect.stack.process.Wait;
-import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.ParkedEvents;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.ParkedEvents;
 import org.outboxconnect.storecontract.OutboxUnderTest;
 import org.outboxconnect.storecontract.TestEvent;
 

@@ -38,8 +38,8 @@ import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.storeadmin.Finding;
-import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.ParkedEvents;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.ParkedEvents;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
 /** What every document store does beyond the store contract. */

@@ -32,7 +32,7 @@ import org.outboxconnect.dynamodb.DynamoDbInbox;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.document.MotoServer;
 import org.outboxconnect.stack.process.Wait;
-import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
 import org.outboxconnect.testing.RequiredTool;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
 import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;

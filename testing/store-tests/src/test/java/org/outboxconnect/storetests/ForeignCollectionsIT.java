@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.FieldSource;
 import org.outboxconnect.client.OutboxEvent;
-import org.outboxconnect.storeadmin.Installable;
+import org.outboxconnect.storeadmin.internal.Installable;
 import org.outboxconnect.testing.RequiredTool;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
 import software.amazon.awssdk.services.dynamodb.model.AttributeDefinition;

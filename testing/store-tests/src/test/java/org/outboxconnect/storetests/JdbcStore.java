@@ -15,7 +15,7 @@ import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.WorkFolder;
 import org.outboxconnect.stack.sql.SqlDatabaseServer;
 import org.outboxconnect.stack.sql.SqlProduct;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 
 /** A new database of an SQL server. Servers start on first use, and end with the JVM. */
 record JdbcStore(String url, String partitionColumn) implements OperatedStore {

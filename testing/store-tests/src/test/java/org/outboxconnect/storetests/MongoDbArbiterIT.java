@@ -16,9 +16,9 @@ import org.outboxconnect.mongodb.MongoOutbox;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.document.MongoServer;
 import org.outboxconnect.stack.process.Wait;
-import org.outboxconnect.storeadmin.StoreAdmin;
-import org.outboxconnect.storeadmin.StoreAdminException;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.StoreAdmin;
+import org.outboxconnect.storeadmin.internal.StoreAdminException;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 import org.outboxconnect.testing.RequiredTool;
 
 @Tag("extended")

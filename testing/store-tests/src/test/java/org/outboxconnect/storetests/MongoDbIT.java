@@ -33,9 +33,9 @@ import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.process.FreePorts;
 import org.outboxconnect.stack.process.Wait;
-import org.outboxconnect.storeadmin.ParkedEvents;
-import org.outboxconnect.storeadmin.StoreAdmin;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.ParkedEvents;
+import org.outboxconnect.storeadmin.internal.StoreAdmin;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 import org.outboxconnect.testing.RequiredTool;
 
 @Tag("ci")

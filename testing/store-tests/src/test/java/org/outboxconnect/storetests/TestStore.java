@@ -16,9 +16,9 @@ import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.process.WorkFolder;
-import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.StoreAdmin;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.StoreAdmin;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 import org.springframework.kafka.listener.MessageListener;
 
 /**

@@ -26,10 +26,10 @@ import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.UrlDataSource;
 import org.outboxconnect.stack.sql.SqlDatabaseServer;
 import org.outboxconnect.stack.sql.SqlProduct;
-import org.outboxconnect.storeadmin.Installable;
-import org.outboxconnect.storeadmin.StoreAdmin;
-import org.outboxconnect.storeadmin.StoreAdminException;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.Installable;
+import org.outboxconnect.storeadmin.internal.StoreAdmin;
+import org.outboxconnect.storeadmin.internal.StoreAdminException;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 import org.outboxconnect.testing.RequiredTool;
 
 /** Installations and upgrades on each database. */

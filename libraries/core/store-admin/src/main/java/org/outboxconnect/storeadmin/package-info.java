@@ -1,7 +1,4 @@
-/**
- * What outboxctl, the monitor and the Spring Boot starter need in order to administer a store. This
- * package needs no Kafka client.
- */
+/** The result of checking a store, which an SQL dialect can return. */
 @NullMarked
 package org.outboxconnect.storeadmin;
 

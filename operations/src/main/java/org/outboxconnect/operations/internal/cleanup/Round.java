@@ -9,7 +9,7 @@ import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Failures;
 import org.outboxconnect.operations.internal.cli.Output;
 import org.outboxconnect.operations.internal.cli.Plan;
-import org.outboxconnect.storeadmin.StoreAdminException;
+import org.outboxconnect.storeadmin.internal.StoreAdminException;
 
 /**
  * Holds and runs the jobs of one round of {@code outboxctl cleanup}, such as deleting an outbox's

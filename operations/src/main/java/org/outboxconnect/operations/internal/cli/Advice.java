@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.operations.internal.server.ConnectClient;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 
 /**
  * Completes the outboxctl commands that a message suggests to the user. It adds the connection

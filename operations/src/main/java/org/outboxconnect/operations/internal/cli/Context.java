@@ -17,8 +17,8 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.StandbyWatch;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
-import org.outboxconnect.storeadmin.StoreAdmin;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.StoreAdmin;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 
 /**
  * Provides what one run of a command needs: the command-line options, the output, and the clients

@@ -12,8 +12,8 @@ import org.outboxconnect.operations.internal.cli.Times;
 import org.outboxconnect.operations.internal.server.Failing;
 import org.outboxconnect.operations.internal.server.InboxOptions;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
-import org.outboxconnect.storeadmin.InboxAdmin;
-import org.outboxconnect.storeadmin.StoreAdminException;
+import org.outboxconnect.storeadmin.internal.InboxAdmin;
+import org.outboxconnect.storeadmin.internal.StoreAdminException;
 
 /**
  * Checks whether the inbox's consumers have dead letters, and whether its tables are defined

@@ -19,7 +19,7 @@ import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Failures;
 import org.outboxconnect.operations.internal.cli.Output;
 import org.outboxconnect.operations.internal.server.MonitorView;
-import org.outboxconnect.storeadmin.StoreAdminException;
+import org.outboxconnect.storeadmin.internal.StoreAdminException;
 
 /**
  * Collects and prints the findings of {@code outboxctl doctor}, and the list of what the command

@@ -6,7 +6,7 @@ import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.operations.internal.server.Failing;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.storeadmin.Finding;
-import org.outboxconnect.storeadmin.StoreAdmin;
+import org.outboxconnect.storeadmin.internal.StoreAdmin;
 
 /** The checks of {@code outboxctl doctor} that apply to every kind of database. */
 final class StoreChecks {

@@ -12,8 +12,8 @@ import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.storeadmin.Finding;
-import org.outboxconnect.storeadmin.Installable;
-import org.outboxconnect.storeadmin.StoreAdmin;
+import org.outboxconnect.storeadmin.internal.Installable;
+import org.outboxconnect.storeadmin.internal.StoreAdmin;
 
 /** The commands {@code install} and {@code uninstall} for a database other than PostgreSQL. */
 record StoreInstallation(Context context, ChangeOptions change) {

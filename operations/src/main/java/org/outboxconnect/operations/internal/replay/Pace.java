@@ -4,8 +4,8 @@ import java.util.concurrent.TimeUnit;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Output;
 import org.outboxconnect.operations.internal.cli.Progress;
-import org.outboxconnect.storeadmin.Replays;
-import org.outboxconnect.storeadmin.Replays.Run;
+import org.outboxconnect.storeadmin.internal.Replays;
+import org.outboxconnect.storeadmin.internal.Replays.Run;
 
 /**
  * Hands the events of a replay to the relay in batches, at a limited rate. A replay publishes

@@ -13,8 +13,8 @@ import org.outboxconnect.diagnosis.internal.rules.StatusRules;
 import org.outboxconnect.diagnosis.internal.sample.DeadLetters;
 import org.outboxconnect.diagnosis.internal.status.Human;
 import org.outboxconnect.storeadmin.Finding;
-import org.outboxconnect.storeadmin.InboxAdmin;
-import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.InboxAdmin;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
 
 /**
  * Selects those of the monitor's diagnoses that make the commands {@code outboxctl status} and

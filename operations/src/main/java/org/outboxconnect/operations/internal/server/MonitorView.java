@@ -26,7 +26,7 @@ import org.outboxconnect.diagnosis.internal.watch.ServerAccess;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.storeadmin.Finding;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 
 /**
  * Applies the monitor's rules to the database once, and provides the findings that the monitor

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.postgresql.OneTable;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
-import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.StoreAdmin;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.StoreAdmin;
 import picocli.CommandLine.Option;
 
 /**

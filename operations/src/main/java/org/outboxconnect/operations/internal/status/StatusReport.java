@@ -15,9 +15,9 @@ import org.outboxconnect.operations.internal.cli.Output;
 import org.outboxconnect.operations.internal.server.Failing;
 import org.outboxconnect.operations.internal.server.MonitorView;
 import org.outboxconnect.storeadmin.Finding;
-import org.outboxconnect.storeadmin.InboxAdmin;
-import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.StoreAdminException;
+import org.outboxconnect.storeadmin.internal.InboxAdmin;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.StoreAdminException;
 
 /**
  * The table rows and the problems that {@code outboxctl status} prints for any database. A problem

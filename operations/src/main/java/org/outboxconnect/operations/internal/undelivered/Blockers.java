@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.storeadmin.PendingEvents;
-import org.outboxconnect.storeadmin.PendingEvents.Pending;
-import org.outboxconnect.storeadmin.PendingEvents.State;
+import org.outboxconnect.storeadmin.internal.PendingEvents;
+import org.outboxconnect.storeadmin.internal.PendingEvents.Pending;
+import org.outboxconnect.storeadmin.internal.PendingEvents.State;
 
 /**
  * Finds, for each pending event, the event that blocks its delivery. A pending event is an

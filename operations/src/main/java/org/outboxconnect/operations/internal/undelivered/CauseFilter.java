@@ -5,8 +5,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Plan;
-import org.outboxconnect.storeadmin.PendingEvents.Pending;
-import org.outboxconnect.storeadmin.PendingEvents.State;
+import org.outboxconnect.storeadmin.internal.PendingEvents.Pending;
+import org.outboxconnect.storeadmin.internal.PendingEvents.State;
 import picocli.CommandLine.Option;
 
 /**

@@ -25,7 +25,7 @@ import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.cli.TextFile;
 import org.outboxconnect.operations.internal.cli.Times;
 import org.outboxconnect.records.internal.header.Envelopes;
-import org.outboxconnect.storeadmin.ParkedEvents;
+import org.outboxconnect.storeadmin.internal.ParkedEvents;
 import picocli.CommandLine.Option;
 
 /**

@@ -15,11 +15,11 @@ import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.cli.Subcommand;
 import org.outboxconnect.operations.internal.server.OutboxOption;
-import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.ParkedEvents;
-import org.outboxconnect.storeadmin.PendingEvents;
-import org.outboxconnect.storeadmin.PendingEvents.Pending;
-import org.outboxconnect.storeadmin.PendingEvents.State;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.ParkedEvents;
+import org.outboxconnect.storeadmin.internal.PendingEvents;
+import org.outboxconnect.storeadmin.internal.PendingEvents.Pending;
+import org.outboxconnect.storeadmin.internal.PendingEvents.State;
 import picocli.CommandLine.Mixin;
 
 /**

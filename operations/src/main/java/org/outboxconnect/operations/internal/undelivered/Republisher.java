@@ -1,6 +1,6 @@
 package org.outboxconnect.operations.internal.undelivered;
 
-import static org.outboxconnect.storeadmin.ParkedEvents.COLUMNS;
+import static org.outboxconnect.storeadmin.internal.ParkedEvents.COLUMNS;
 
 import java.sql.ResultSet;
 import java.sql.SQLException;

@@ -22,9 +22,9 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.records.internal.header.Envelopes;
 import org.outboxconnect.records.internal.header.HeaderSet;
-import org.outboxconnect.storeadmin.PendingEvents;
-import org.outboxconnect.storeadmin.PendingEvents.Pending;
-import org.outboxconnect.storeadmin.PendingEvents.State;
+import org.outboxconnect.storeadmin.internal.PendingEvents;
+import org.outboxconnect.storeadmin.internal.PendingEvents.Pending;
+import org.outboxconnect.storeadmin.internal.PendingEvents.State;
 import picocli.CommandLine.Option;
 
 /**

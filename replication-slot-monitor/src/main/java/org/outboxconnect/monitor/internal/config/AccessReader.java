@@ -18,9 +18,9 @@ import org.outboxconnect.diagnosis.internal.watch.DriverLog;
 import org.outboxconnect.diagnosis.internal.watch.ServerAccess;
 import org.outboxconnect.internal.url.DatabaseUrl;
 import org.outboxconnect.internal.url.InvalidUrlException;
-import org.outboxconnect.storeadmin.StoreAdmin;
-import org.outboxconnect.storeadmin.StoreAdminException;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.StoreAdmin;
+import org.outboxconnect.storeadmin.internal.StoreAdminException;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 
 /**
  * Reads a server's URL, user and password from the configuration. Each key is read by one call of a

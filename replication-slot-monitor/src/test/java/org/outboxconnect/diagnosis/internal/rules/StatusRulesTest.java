@@ -7,7 +7,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.diagnosis.internal.checkup.StoreStatus;
-import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
 
 class StatusRulesTest {
 

@@ -29,7 +29,7 @@ import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.process.WorkFolder;
 import org.outboxconnect.stack.sql.SqlDatabaseServer;
 import org.outboxconnect.stack.sql.SqlProduct;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 
 /** The embedded relay and the writer on MySQL, against a batch loop and a plain INSERT. */
 public final class MySqlBenchmark implements Benchmark {

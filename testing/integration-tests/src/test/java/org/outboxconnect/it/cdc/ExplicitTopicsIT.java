@@ -22,7 +22,7 @@ import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.client.UnsupportedPayloadException;
-import org.outboxconnect.storecontract.RecordComparison;
+import org.outboxconnect.storecontract.internal.RecordComparison;
 
 /** Explicit topics under CDC. The store contract covers polling. */
 @Tag("extended")

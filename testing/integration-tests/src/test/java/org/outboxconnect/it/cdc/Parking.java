@@ -24,7 +24,7 @@ import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
-import org.outboxconnect.storecontract.RecordComparison;
+import org.outboxconnect.storecontract.internal.RecordComparison;
 import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 

@@ -51,8 +51,8 @@ import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.sql.SqlProduct;
 import org.outboxconnect.storeadmin.Finding;
-import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.ParkedEvents;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.ParkedEvents;
 
 /** What the writer, the inbox, the consumer and the migrations must do on every SQL database. */
 @Timeout(180)

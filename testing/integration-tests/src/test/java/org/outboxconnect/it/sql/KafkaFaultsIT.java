@@ -28,7 +28,7 @@ import org.outboxconnect.stack.process.FreePorts;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
 import org.outboxconnect.stack.sql.SqlProduct;
-import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
 
 /** Embedded relays whose link to Kafka, or one of whose partitions, fails. */
 @Tag("extended")

@@ -22,7 +22,7 @@ import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
 import org.outboxconnect.stack.sql.SqlDatabaseServer;
 import org.outboxconnect.stack.sql.SqlProduct;
-import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
 import org.outboxconnect.testing.RequiredTool;
 
 @Tag("extended")

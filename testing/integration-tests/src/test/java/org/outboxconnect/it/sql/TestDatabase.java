@@ -19,8 +19,8 @@ import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.process.WorkFolder;
 import org.outboxconnect.stack.sql.SqlDatabaseServer;
 import org.outboxconnect.stack.sql.SqlProduct;
-import org.outboxconnect.storeadmin.StoreAdmin;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.StoreAdmin;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 
 /**
  * A new database with a pool. The servers and the broker start on first use, and end with the JVM.

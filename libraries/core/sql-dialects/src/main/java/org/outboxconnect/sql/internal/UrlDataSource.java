@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Causes;
 import org.outboxconnect.contract.internal.InvalidInputException;
 import org.outboxconnect.sql.SqlFailure;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 
 /**
  * Opens connections to a URL with the user's driver. It does not use DriverManager, which cannot

@@ -5,9 +5,9 @@ import java.util.Map;
 import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.storeadmin.DeadLetters;
-import org.outboxconnect.storeadmin.InboxAdmin;
-import org.outboxconnect.storeadmin.StoreAdminException;
+import org.outboxconnect.storeadmin.internal.DeadLetters;
+import org.outboxconnect.storeadmin.internal.InboxAdmin;
+import org.outboxconnect.storeadmin.internal.StoreAdminException;
 
 /**
  * An inbox that holds only the IDs of applied events. It has no dead letters, because only {@code

@@ -2,7 +2,7 @@ package org.outboxconnect.document.internal;
 
 import java.util.Optional;
 import java.util.function.Consumer;
-import org.outboxconnect.storeadmin.Installable;
+import org.outboxconnect.storeadmin.internal.Installable;
 
 /**
  * Installs and removes a <i>part</i>, which is an outbox or the inbox, according to its {@link

@@ -12,11 +12,11 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.ParkedEvents;
-import org.outboxconnect.storeadmin.RecordedReplays;
-import org.outboxconnect.storeadmin.ReplayHeaders;
-import org.outboxconnect.storeadmin.Replays;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.ParkedEvents;
+import org.outboxconnect.storeadmin.internal.RecordedReplays;
+import org.outboxconnect.storeadmin.internal.ReplayHeaders;
+import org.outboxconnect.storeadmin.internal.Replays;
 
 /**
  * Administers one outbox in a document store. This class computes ages, such as the age of an

@@ -9,9 +9,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import org.outboxconnect.storeadmin.ParkedEvents.Content;
-import org.outboxconnect.storeadmin.PendingEvents;
-import org.outboxconnect.storeadmin.StoreAdminException;
+import org.outboxconnect.storeadmin.internal.ParkedEvents.Content;
+import org.outboxconnect.storeadmin.internal.PendingEvents;
+import org.outboxconnect.storeadmin.internal.StoreAdminException;
 
 /** Lists and discards the unpublished events of an outbox. It sorts them by position in memory. */
 record DocumentPendingEvents(DocumentOutboxAdmin admin) implements PendingEvents {

@@ -11,9 +11,9 @@ import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.relay.store.OutboxStore;
 import org.outboxconnect.relay.store.StoreProvider;
 import org.outboxconnect.relay.store.StoreSettings;
-import org.outboxconnect.storeadmin.StoreAdmin;
-import org.outboxconnect.storeadmin.StoreAdminProvider;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.StoreAdmin;
+import org.outboxconnect.storeadmin.internal.StoreAdminProvider;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 
 /**
  * The base class through which the relay and administration tools such as {@code outboxctl} open

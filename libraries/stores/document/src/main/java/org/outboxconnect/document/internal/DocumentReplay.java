@@ -12,9 +12,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.store.Event;
-import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.ReplayHeaders;
-import org.outboxconnect.storeadmin.StoreAdminException;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.ReplayHeaders;
+import org.outboxconnect.storeadmin.internal.StoreAdminException;
 
 /**
  * Replays the published events of a document store. To <i>replay</i> an event is to make it pending

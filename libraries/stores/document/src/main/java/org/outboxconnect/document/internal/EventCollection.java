@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
 
 /**
  * The operations on one outbox that each document store implements in its own way. On failure, they

@@ -2,7 +2,7 @@ package org.outboxconnect.document.internal;
 
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.relay.store.StoreException;
-import org.outboxconnect.storeadmin.StoreAdminException;
+import org.outboxconnect.storeadmin.internal.StoreAdminException;
 
 /** Why an operation of a store has failed. */
 public enum Failure {

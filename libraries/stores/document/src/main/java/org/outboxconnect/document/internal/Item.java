@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.EventRow;
 import org.outboxconnect.relay.store.StoreSession;
-import org.outboxconnect.storeadmin.ReplayHeaders;
+import org.outboxconnect.storeadmin.internal.ReplayHeaders;
 
 /**
  * An event as a document store holds it.

@@ -25,7 +25,7 @@ public enum Metadata {
   RETENTION,
   /**
    * The history of the outbox's replays. A replay sends published events again. See {@link
-   * org.outboxconnect.storeadmin.RecordedReplays}.
+   * org.outboxconnect.storeadmin.internal.RecordedReplays}.
    */
   REPLAYS;
 

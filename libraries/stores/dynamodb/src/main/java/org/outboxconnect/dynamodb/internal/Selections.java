@@ -7,7 +7,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import org.outboxconnect.document.internal.Cursor;
-import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
 import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 import software.amazon.awssdk.services.dynamodb.model.QueryResponse;

@@ -35,8 +35,8 @@ import org.outboxconnect.document.internal.Cursor;
 import org.outboxconnect.document.internal.Item;
 import org.outboxconnect.document.internal.Items;
 import org.outboxconnect.document.internal.StoredForm;
-import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.ReplayHeaders;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.ReplayHeaders;
 
 /**
  * An outbox in Firestore. One query can name only a limited number of buckets, so this class reads

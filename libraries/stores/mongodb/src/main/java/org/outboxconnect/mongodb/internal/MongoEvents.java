@@ -40,8 +40,8 @@ import org.outboxconnect.document.internal.Item;
 import org.outboxconnect.document.internal.Items;
 import org.outboxconnect.document.internal.Parallel;
 import org.outboxconnect.document.internal.StoredForm;
-import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.ReplayHeaders;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.ReplayHeaders;
 
 /**
  * Reads and updates the events of an outbox in MongoDB. Each event has a sequence number, which

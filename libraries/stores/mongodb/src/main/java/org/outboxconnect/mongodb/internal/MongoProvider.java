@@ -32,7 +32,7 @@ import org.outboxconnect.document.internal.Address;
 import org.outboxconnect.document.internal.DocumentDatabase;
 import org.outboxconnect.document.internal.DocumentProvider;
 import org.outboxconnect.document.internal.Failure;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 
 /** Provides the store for URLs that begin with {@code mongodb://} or {@code mongodb+srv://}. */
 public final class MongoProvider extends DocumentProvider {

@@ -11,7 +11,7 @@ import org.outboxconnect.relay.store.OutboxStore;
 import org.outboxconnect.relay.store.StoreException;
 import org.outboxconnect.relay.store.StoreProvider;
 import org.outboxconnect.relay.store.StoreSettings;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 
 /**
  * Creates the {@link PostgresStore} through which an embedded relay polls an outbox in PostgreSQL.

@@ -17,7 +17,7 @@ import org.outboxconnect.relay.store.StoreSession.Batch;
 import org.outboxconnect.relay.store.StoreSession.Query;
 import org.outboxconnect.relay.store.StoreSettings;
 import org.outboxconnect.sql.internal.Sql;
-import org.outboxconnect.storeadmin.ReplayHeaders;
+import org.outboxconnect.storeadmin.internal.ReplayHeaders;
 
 /**
  * Reads batches of events for the polling relay. A {@link Scan} chooses the events. This class then

@@ -11,7 +11,7 @@ import org.outboxconnect.relay.store.StoreProvider;
 import org.outboxconnect.relay.store.StoreSettings;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.UrlDataSource;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 
 /**
  * Creates an {@link SqlStore} for {@code mysql:}, {@code mariadb:} and JDBC URLs, and for data

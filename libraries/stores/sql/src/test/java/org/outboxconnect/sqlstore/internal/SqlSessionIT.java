@@ -30,7 +30,7 @@ import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.UrlDataSource;
 import org.outboxconnect.stack.sql.SqlDatabaseServer;
 import org.outboxconnect.stack.sql.SqlProduct;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 import org.outboxconnect.testing.RequiredTool;
 
 /** What a session reads on each database, without an engine. */

@@ -3,8 +3,8 @@ package org.outboxconnect.diagnosis.internal.checkup;
 import java.util.List;
 import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
-import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.ParkedEvents;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.ParkedEvents;
 
 /**
  * Converts the status that a store's {@link OutboxAdmin} reports into a {@link RelayStatus}, which

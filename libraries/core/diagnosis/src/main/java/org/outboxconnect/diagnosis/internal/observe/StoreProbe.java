@@ -18,11 +18,11 @@ import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
 import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
 import org.outboxconnect.diagnosis.internal.watch.ServerAccess;
-import org.outboxconnect.storeadmin.InboxAdmin;
-import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.StoreAdmin;
-import org.outboxconnect.storeadmin.StoreAdminException;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.InboxAdmin;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.StoreAdmin;
+import org.outboxconnect.storeadmin.internal.StoreAdminException;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 
 /**
  * Samples a database other than PostgreSQL. Such a database can have polled outboxes and an inbox,

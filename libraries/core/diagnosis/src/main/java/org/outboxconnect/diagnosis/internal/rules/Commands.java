@@ -10,7 +10,7 @@ import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import org.outboxconnect.diagnosis.internal.sample.SlotSample;
 import org.outboxconnect.schema.internal.OutboxProblem;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 
 /**
  * Formats the shell commands that a finding recommends to the operator. Each recommended step of a

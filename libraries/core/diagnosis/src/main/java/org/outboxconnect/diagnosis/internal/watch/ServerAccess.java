@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.outboxconnect.internal.url.DatabaseUrl;
 import org.outboxconnect.internal.url.InvalidUrlException;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 
 /**
  * How to reach one server.

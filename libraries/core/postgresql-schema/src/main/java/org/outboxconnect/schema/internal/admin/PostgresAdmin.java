@@ -15,12 +15,12 @@ import org.outboxconnect.sql.internal.SqlDatabase;
 import org.outboxconnect.sql.internal.UrlDataSource;
 import org.outboxconnect.sql.internal.admin.SqlAdmin;
 import org.outboxconnect.storeadmin.Finding;
-import org.outboxconnect.storeadmin.InboxAdmin;
-import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.StoreAdmin;
-import org.outboxconnect.storeadmin.StoreAdminException;
-import org.outboxconnect.storeadmin.StoreAdminProvider;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.InboxAdmin;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.StoreAdmin;
+import org.outboxconnect.storeadmin.internal.StoreAdminException;
+import org.outboxconnect.storeadmin.internal.StoreAdminProvider;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 
 /**
  * Provides the administrative operations for an installation. An installation is a PostgreSQL

@@ -15,7 +15,7 @@ import org.outboxconnect.contract.internal.Queries.RowMapper;
 import org.outboxconnect.schema.internal.SchemaHistory;
 import org.outboxconnect.schema.internal.SchemaObject;
 import org.outboxconnect.sql.internal.UrlDataSource;
-import org.outboxconnect.storeadmin.StoreAdminException;
+import org.outboxconnect.storeadmin.internal.StoreAdminException;
 
 /**
  * Runs administrative statements on one PostgreSQL database. All statements share one connection,

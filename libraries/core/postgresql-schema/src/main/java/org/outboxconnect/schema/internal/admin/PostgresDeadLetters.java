@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.MovedOffsets;
-import org.outboxconnect.storeadmin.DeadLetters;
+import org.outboxconnect.storeadmin.internal.DeadLetters;
 
 /**
  * The dead letters that an {@code outboxctl} command has selected. PostgreSQL stores each dead

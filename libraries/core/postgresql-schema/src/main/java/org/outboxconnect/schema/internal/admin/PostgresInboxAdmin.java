@@ -10,8 +10,8 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.schema.SchemaScripts;
-import org.outboxconnect.storeadmin.DeadLetters;
-import org.outboxconnect.storeadmin.InboxAdmin;
+import org.outboxconnect.storeadmin.internal.DeadLetters;
+import org.outboxconnect.storeadmin.internal.InboxAdmin;
 
 /**
  * Administers the inbox in PostgreSQL, including the tables that hold its consumers' progress and

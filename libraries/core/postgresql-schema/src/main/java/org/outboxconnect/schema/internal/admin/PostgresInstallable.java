@@ -4,7 +4,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
-import org.outboxconnect.storeadmin.Installable;
+import org.outboxconnect.storeadmin.internal.Installable;
 
 /**
  * Installs the outbox or the inbox in PostgreSQL, but only by applying the migrations. Roles,

@@ -5,8 +5,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.sql.internal.PostgresExpiry;
-import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.ParkedEvents;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.ParkedEvents;
 
 /**
  * Administers one outbox table. Except for {@link #isInstalled} and {@link #status}, the methods

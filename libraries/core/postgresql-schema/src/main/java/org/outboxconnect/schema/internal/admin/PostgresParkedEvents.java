@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
-import org.outboxconnect.storeadmin.ParkedEvents;
-import org.outboxconnect.storeadmin.PendingEvents;
+import org.outboxconnect.storeadmin.internal.ParkedEvents;
+import org.outboxconnect.storeadmin.internal.PendingEvents;
 
 /**
  * The parked events of an outbox in PostgreSQL. The polling relay records them in a table beside

@@ -15,9 +15,9 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.outboxconnect.contract.internal.Causes;
 import org.outboxconnect.contract.internal.Queries;
-import org.outboxconnect.storeadmin.ParkedEvents;
-import org.outboxconnect.storeadmin.ParkedEvents.Content;
-import org.outboxconnect.storeadmin.PendingEvents;
+import org.outboxconnect.storeadmin.internal.ParkedEvents;
+import org.outboxconnect.storeadmin.internal.ParkedEvents.Content;
+import org.outboxconnect.storeadmin.internal.PendingEvents;
 
 /**
  * Reads and changes an outbox's pending events, which are the stored events that a relay has yet to

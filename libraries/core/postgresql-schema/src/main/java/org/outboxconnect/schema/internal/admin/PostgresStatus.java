@@ -14,9 +14,9 @@ import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.schema.internal.RelayInstance;
 import org.outboxconnect.storeadmin.Finding;
-import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.ParkedEvents;
-import org.outboxconnect.storeadmin.StoreAdminException;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.ParkedEvents;
+import org.outboxconnect.storeadmin.internal.StoreAdminException;
 
 /**
  * Reads an outbox's row of the view {@code outbox_status}. It works with any version of the outbox

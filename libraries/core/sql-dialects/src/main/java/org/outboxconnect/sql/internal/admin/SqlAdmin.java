@@ -13,11 +13,11 @@ import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.SqlDatabase;
 import org.outboxconnect.sql.internal.Table;
 import org.outboxconnect.storeadmin.Finding;
-import org.outboxconnect.storeadmin.InboxAdmin;
-import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.StoreAdmin;
-import org.outboxconnect.storeadmin.StoreAdminException;
-import org.outboxconnect.storeadmin.StoreAdminException.Kind;
+import org.outboxconnect.storeadmin.internal.InboxAdmin;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.StoreAdmin;
+import org.outboxconnect.storeadmin.internal.StoreAdminException;
+import org.outboxconnect.storeadmin.internal.StoreAdminException.Kind;
 
 /** Administers the outboxes and the inbox in the schema that a database URL selects. */
 public record SqlAdmin(SqlDatabase database) implements StoreAdmin {

@@ -4,9 +4,9 @@ import java.time.Duration;
 import java.util.Optional;
 import org.outboxconnect.sql.internal.SqlDatabase;
 import org.outboxconnect.sql.internal.UrlDataSource;
-import org.outboxconnect.storeadmin.StoreAdmin;
-import org.outboxconnect.storeadmin.StoreAdminProvider;
-import org.outboxconnect.storeadmin.StoreUrl;
+import org.outboxconnect.storeadmin.internal.StoreAdmin;
+import org.outboxconnect.storeadmin.internal.StoreAdminProvider;
+import org.outboxconnect.storeadmin.internal.StoreUrl;
 
 /** Creates an {@link SqlAdmin} for {@code mysql:}, {@code mariadb:} and JDBC URLs. */
 public final class SqlAdminProvider implements StoreAdminProvider {

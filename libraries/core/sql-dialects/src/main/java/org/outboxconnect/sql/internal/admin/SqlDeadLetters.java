@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.MovedOffsets;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
-import org.outboxconnect.storeadmin.DeadLetters;
-import org.outboxconnect.storeadmin.DeadLetters.Count;
+import org.outboxconnect.storeadmin.internal.DeadLetters;
+import org.outboxconnect.storeadmin.internal.DeadLetters.Count;
 
 /** A selection of dead letters, which an SQL database stores as rows of {@code inbox_parked}. */
 final class SqlDeadLetters implements DeadLetters {

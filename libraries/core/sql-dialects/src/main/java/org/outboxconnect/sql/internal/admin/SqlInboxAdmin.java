@@ -8,8 +8,8 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
-import org.outboxconnect.storeadmin.DeadLetters;
-import org.outboxconnect.storeadmin.InboxAdmin;
+import org.outboxconnect.storeadmin.internal.DeadLetters;
+import org.outboxconnect.storeadmin.internal.InboxAdmin;
 
 /**
  * Administers the inbox of an SQL database, including the tables that hold its consumers' progress

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Optional;
 import org.outboxconnect.sql.internal.Installation;
 import org.outboxconnect.sql.internal.Table;
-import org.outboxconnect.storeadmin.Installable;
+import org.outboxconnect.storeadmin.internal.Installable;
 
 /** Creates and drops the tables of an outbox or the inbox. */
 abstract class SqlInstallable implements Installable {

@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.sql.internal.Expiry;
 import org.outboxconnect.sql.internal.RelayName;
 import org.outboxconnect.sql.internal.Table;
-import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.ParkedEvents;
-import org.outboxconnect.storeadmin.RecordedReplays;
-import org.outboxconnect.storeadmin.Replays;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.ParkedEvents;
+import org.outboxconnect.storeadmin.internal.RecordedReplays;
+import org.outboxconnect.storeadmin.internal.Replays;
 
 /** Administers one outbox table of an SQL database. */
 final class SqlOutboxAdmin extends SqlInstallable implements OutboxAdmin {

@@ -8,10 +8,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
-import org.outboxconnect.storeadmin.ParkedEvents;
-import org.outboxconnect.storeadmin.ParkedEvents.Content;
-import org.outboxconnect.storeadmin.PendingEvents;
-import org.outboxconnect.storeadmin.ReplayHeaders;
+import org.outboxconnect.storeadmin.internal.ParkedEvents;
+import org.outboxconnect.storeadmin.internal.ParkedEvents.Content;
+import org.outboxconnect.storeadmin.internal.PendingEvents;
+import org.outboxconnect.storeadmin.internal.ReplayHeaders;
 
 /**
  * Administers the parked events of an outbox in an SQL database. The relay <i>parks</i> an event

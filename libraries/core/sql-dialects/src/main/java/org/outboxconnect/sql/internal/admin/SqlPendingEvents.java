@@ -9,11 +9,11 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.sql.internal.Table;
-import org.outboxconnect.storeadmin.ParkedEvents;
-import org.outboxconnect.storeadmin.ParkedEvents.Content;
-import org.outboxconnect.storeadmin.PendingEvents;
-import org.outboxconnect.storeadmin.ReplayHeaders;
-import org.outboxconnect.storeadmin.StoreAdminException;
+import org.outboxconnect.storeadmin.internal.ParkedEvents;
+import org.outboxconnect.storeadmin.internal.ParkedEvents.Content;
+import org.outboxconnect.storeadmin.internal.PendingEvents;
+import org.outboxconnect.storeadmin.internal.ReplayHeaders;
+import org.outboxconnect.storeadmin.internal.StoreAdminException;
 
 /**
  * Reads and changes the pending events of an outbox, which are its unpublished rows. Each row is

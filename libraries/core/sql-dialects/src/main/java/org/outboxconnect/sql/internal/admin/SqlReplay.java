@@ -10,8 +10,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
-import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.ReplayHeaders;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.ReplayHeaders;
 
 /**
  * Replays events, which means that the relay sends published events once more. This class makes the

@@ -17,8 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.sql.SqlMigrator;
 import org.outboxconnect.sql.internal.SqlDatabase;
-import org.outboxconnect.storeadmin.ParkedEvents;
-import org.outboxconnect.storeadmin.ParkedEvents.Content;
+import org.outboxconnect.storeadmin.internal.ParkedEvents;
+import org.outboxconnect.storeadmin.internal.ParkedEvents.Content;
 
 class SqlParkedEventsTest {
 

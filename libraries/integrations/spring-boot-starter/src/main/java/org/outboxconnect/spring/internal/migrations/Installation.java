@@ -16,7 +16,7 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.sql.SqlMigrator;
-import org.outboxconnect.storeadmin.StoreAdminException;
+import org.outboxconnect.storeadmin.internal.StoreAdminException;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;

@@ -15,8 +15,8 @@ import org.outboxconnect.spring.internal.ConsumerStates;
 import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.spring.internal.UnsafeListeners;
 import org.outboxconnect.spring.internal.relay.ManagedRelay;
-import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.StoreAdminException;
+import org.outboxconnect.storeadmin.internal.OutboxAdmin;
+import org.outboxconnect.storeadmin.internal.StoreAdminException;
 import org.springframework.beans.factory.BeanFactory;
 
 /**

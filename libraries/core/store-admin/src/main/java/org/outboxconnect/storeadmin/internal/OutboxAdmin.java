@@ -1,4 +1,4 @@
-package org.outboxconnect.storeadmin;
+package org.outboxconnect.storeadmin.internal;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.storeadmin.Finding;
 
 /**
  * Administers one outbox.

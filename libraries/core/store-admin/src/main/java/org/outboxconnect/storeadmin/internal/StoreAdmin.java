@@ -1,4 +1,4 @@
-package org.outboxconnect.storeadmin;
+package org.outboxconnect.storeadmin.internal;
 
 import static java.util.Objects.requireNonNullElse;
 
@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
+import org.outboxconnect.storeadmin.Finding;
 
 /**
  * Administers the outboxes and the inbox of one database. An instance and the objects that it

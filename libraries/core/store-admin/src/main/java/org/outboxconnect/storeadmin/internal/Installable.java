@@ -1,4 +1,4 @@
-package org.outboxconnect.storeadmin;
+package org.outboxconnect.storeadmin.internal;
 
 import java.util.Optional;
 

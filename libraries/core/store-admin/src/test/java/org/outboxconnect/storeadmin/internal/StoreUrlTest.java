@@ -1,4 +1,4 @@
-package org.outboxconnect.storeadmin;
+package org.outboxconnect.storeadmin.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,7 +1,8 @@
-package org.outboxconnect.storecontract;
+package org.outboxconnect.storecontract.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.outboxconnect.storecontract.internal.Waiting.await;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -190,7 +191,7 @@ public final class RecordComparison {
               .map(index -> new TopicPartition(name, index))
               .toList());
       consumer.seekToBeginning(consumer.assignment());
-      StoreContract.await(
+      await(
           sent + " records on " + name,
           () -> {
             consumer.poll(Duration.ofMillis(100)).forEach(records::add);

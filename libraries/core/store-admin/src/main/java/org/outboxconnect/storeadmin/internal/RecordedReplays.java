@@ -1,4 +1,4 @@
-package org.outboxconnect.storeadmin;
+package org.outboxconnect.storeadmin.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
