@@ -499,7 +499,7 @@
       </dependency>
       <dependency>
         <groupId>io.prometheus</groupId>
-        <artifactId>prometheus-metrics-exposition-textformats</artifactId>
+        <artifactId>prometheus-metrics-exporter-httpserver</artifactId>
         <version>${prometheus-metrics.version}</version>
       </dependency>
       <dependency>

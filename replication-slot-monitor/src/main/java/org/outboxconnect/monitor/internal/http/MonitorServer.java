@@ -1,6 +1,8 @@
 package org.outboxconnect.monitor.internal.http;
 
+import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
+import io.prometheus.metrics.exporter.common.PrometheusScrapeHandler;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -94,7 +96,7 @@ public final class MonitorServer implements AutoCloseable {
     StatusBoard now = () -> at(board.get(), clock);
     registry.register(new StatusMetrics(now));
     server.setExecutor(threads);
-    server.createContext("/", new Router(resources(now, alive, registry)));
+    server.createContext("/", new Router(handlers(now, alive, registry)));
     server.start();
   }
 
@@ -124,19 +126,21 @@ public final class MonitorServer implements AutoCloseable {
         status.thresholds());
   }
 
-  private static Map<String, Resource> resources(
+  private static Map<String, HttpHandler> handlers(
       StatusBoard board, BooleanSupplier alive, PrometheusRegistry registry) {
+    PrometheusScrapeHandler metrics = new PrometheusScrapeHandler(registry);
     return Map.of(
         "/",
-        accept -> Response.of(Response.OK, Response.HTML, StatusPage.render(board.get())),
+        exchange ->
+            Response.of(Response.OK, Response.HTML, StatusPage.render(board.get())).send(exchange),
         "/metrics",
-        new Scrape(registry),
+        exchange -> metrics.handleRequest(new Scrape(exchange)),
         "/api/v1/slots",
-        accept -> json(board.get()),
+        exchange -> json(board.get()).send(exchange),
         "/health/live",
-        accept -> Health.live(alive),
+        exchange -> Health.live(alive).send(exchange),
         "/health/ready",
-        accept -> Health.ready(board));
+        exchange -> Health.ready(board).send(exchange));
   }
 
   private static Response json(MonitorStatus status) {

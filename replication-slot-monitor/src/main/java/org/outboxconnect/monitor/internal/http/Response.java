@@ -2,6 +2,7 @@ package org.outboxconnect.monitor.internal.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.sun.net.httpserver.HttpExchange;
 import java.io.IOException;
 import java.io.OutputStream;
 
@@ -23,6 +24,8 @@ record Response(int status, String contentType, Body body) {
   static final String JSON = "application/json";
   static final String HTML = "text/html; charset=utf-8";
   private static final String TEXT = "text/plain; charset=utf-8";
+  private static final int NO_BODY = -1;
+  private static final int CHUNKED = 0;
 
   /** Writes a body. */
   @FunctionalInterface
@@ -37,5 +40,17 @@ record Response(int status, String contentType, Body body) {
 
   static Response of(int status, String contentType, String body) {
     return new Response(status, contentType, out -> out.write(body.getBytes(UTF_8)));
+  }
+
+  void send(HttpExchange exchange) throws IOException {
+    exchange.getResponseHeaders().set("Content-Type", contentType);
+    if (exchange.getRequestMethod().equals("HEAD")) {
+      exchange.sendResponseHeaders(status, NO_BODY);
+      return;
+    }
+    exchange.sendResponseHeaders(status, CHUNKED);
+    try (OutputStream out = exchange.getResponseBody()) {
+      body.writeTo(out);
+    }
   }
 }

@@ -1,25 +1,43 @@
 package org.outboxconnect.monitor.internal.http;
 
-import io.prometheus.metrics.expositionformats.ExpositionFormatWriter;
-import io.prometheus.metrics.expositionformats.OpenMetricsTextFormatWriter;
-import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
-import io.prometheus.metrics.model.registry.PrometheusRegistry;
-import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import com.sun.net.httpserver.HttpExchange;
+import io.prometheus.metrics.exporter.httpserver.HttpExchangeAdapter;
+import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves all metrics of a Prometheus registry over HTTP, in the format that the client asks for.
+ * A request for Prometheus's scrape handler, whose failures are treated like those of every other
+ * route. By default, that handler sends a stack trace to the client, and logs a client that
+ * disconnects as a severe error.
  */
-record Scrape(PrometheusRegistry registry) implements Resource {
+final class Scrape extends HttpExchangeAdapter {
 
-  private static final OpenMetricsTextFormatWriter OPEN_METRICS =
-      OpenMetricsTextFormatWriter.create();
-  private static final PrometheusTextFormatWriter PROMETHEUS = PrometheusTextFormatWriter.create();
+  private final HttpExchange exchange;
+
+  Scrape(HttpExchange exchange) {
+    super(exchange);
+    this.exchange = exchange;
+  }
+
+  /** Hides a wish for protobuf, which the handler would choose although its writer is absent. */
+  @Override
+  public HttpRequest getRequest() {
+    return new HttpRequest() {
+      @Override
+      public @Nullable String getHeader(String name) {
+        String value = super.getHeader(name);
+        return value == null ? null : value.replace("application/vnd.google.protobuf", "");
+      }
+    };
+  }
 
   @Override
-  public Response answer(@Nullable String accept) {
-    ExpositionFormatWriter format = OPEN_METRICS.accepts(accept) ? OPEN_METRICS : PROMETHEUS;
-    MetricSnapshots snapshots = registry.scrape();
-    return new Response(Response.OK, format.getContentType(), out -> format.write(out, snapshots));
+  public void handleException(IOException gone) throws IOException {
+    throw gone;
+  }
+
+  @Override
+  public void handleException(RuntimeException unexpected) {
+    Router.fail(exchange, unexpected);
   }
 }

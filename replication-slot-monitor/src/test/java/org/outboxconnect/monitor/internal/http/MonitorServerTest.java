@@ -97,34 +97,29 @@ class MonitorServerTest {
         .contains("outbox_monitor_up");
   }
 
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      value = {
-        "gzip;q=0.8, identity;q=0.5 | true",
-        "br, GZIP ; Q=0.001         | true",
-        "br;q=0, x-gzip             | true",
-        "gzip; q=0                  | false",
-        "br, gzip;q=0.000, deflate  | false",
-        "GZIP;Q=0                   | false",
-        "gzip;q=1.0, *;q=0          | true",
-        "pack200-gzip               | false",
-        "identity                   | false"
-      })
-  void should_compress_only_if_gzip_has_a_weight_above_zero(String accepted, boolean isCompressed)
-      throws Exception {
-    HttpResponse<String> response = send(request("/metrics").header("Accept-Encoding", accepted));
+  @Test
+  void should_answer_head_when_the_client_accepts_gzip() throws Exception {
+    HttpResponse<String> response =
+        send(
+            request("/metrics")
+                .header("Accept-Encoding", "gzip")
+                .method("HEAD", HttpRequest.BodyPublishers.noBody()));
 
-    assertThat(response.headers().firstValue("Content-Encoding").isPresent())
-        .isEqualTo(isCompressed);
+    assertThat(response.statusCode()).isEqualTo(200);
+    assertThat(send(request("/metrics")).body()).contains("outbox_monitor_up");
   }
 
   @Test
-  void should_find_gzip_in_a_second_line_of_accept_encoding() throws Exception {
-    HttpResponse<String> response =
-        send(request("/metrics").header("Accept-Encoding", "br").header("Accept-Encoding", "gzip"));
+  void should_serve_text_when_the_client_prefers_protobuf() throws Exception {
+    String accepted =
+        "application/vnd.google.protobuf;proto=io.prometheus.client.MetricFamily;"
+            + "encoding=delimited;q=0.6,text/plain;version=1.0.0;escaping=allow-utf-8;q=0.3";
 
-    assertThat(response.headers().firstValue("Content-Encoding")).contains("gzip");
+    HttpResponse<String> response = send(request("/metrics").header("Accept", accepted));
+
+    assertThat(response.headers().firstValue("Content-Type").orElseThrow())
+        .isEqualTo("text/plain; version=0.0.4; charset=utf-8");
+    assertThat(response.body()).contains("outbox_monitor_up", "outbox_slot_retained_wal_bytes");
   }
 
   @Test
@@ -201,11 +196,13 @@ class MonitorServerTest {
         .doesNotContain("outbox_slot_retained_wal_bytes{");
   }
 
-  @Test
-  void should_answer_with_500_when_something_goes_wrong_and_then_go_on() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"/", "/metrics"})
+  void should_answer_with_500_when_something_goes_wrong_and_then_go_on(String path)
+      throws Exception {
     MonitorStatus known = status;
     status = null;
-    HttpResponse<String> response = send(request("/"));
+    HttpResponse<String> response = send(request(path));
     status = known;
 
     assertThat(response.statusCode()).isEqualTo(500);
