@@ -52,11 +52,6 @@
       </dependency>
       <dependency>
         <groupId>org.outboxconnect</groupId>
-        <artifactId>outbox-embedded-stack</artifactId>
-        <version>${revision}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.outboxconnect</groupId>
         <artifactId>outbox-event-contract</artifactId>
         <version>${revision}</version>
       </dependency>

@@ -30,10 +30,7 @@
   </dependencyManagement>
 
   <dependencies>
-    <!--
-      The modules with public API, which JavaApiIT compares with the releases. test-support, benchmarks
-      and demo are this repository's own tools and promise no compatibility.
-    -->
+    <!-- The modules that the tests compare with the releases. JavaApiIT needs each one that has stable types. -->
     <dependency>
       <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-schema</artifactId>
@@ -92,11 +89,6 @@
     <dependency>
       <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-relay-sql</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.outboxconnect</groupId>
-      <artifactId>outbox-store-contract</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

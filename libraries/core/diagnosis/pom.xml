@@ -15,6 +15,8 @@
   <properties>
     <module.name>org.outboxconnect.diagnosis</module.name>
     <publish.skip>false</publish.skip>
+    <!-- All its packages are internal. -->
+    <javadoc.excluded>none</javadoc.excluded>
   </properties>
 
   <!-- Its tests are in replication-slot-monitor, whose simulated servers they share. -->

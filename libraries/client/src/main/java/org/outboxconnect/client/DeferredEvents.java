@@ -21,6 +21,8 @@ import org.outboxconnect.contract.internal.Queries;
  * therefore follow the framework's delayed updates, which take those locks.
  *
  * <p>Each call of {@link #add} is an <i>entry</i>, and the entries are numbered from 0.
+ *
+ * <p><b>Unstable:</b> this class can change in any release.
  */
 public final class DeferredEvents implements AutoCloseable {
   private static final int MAX_BATCH_EVENTS = 1_000;

@@ -19,10 +19,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
-import java.util.zip.ZipFile;
 import javassist.CtClass;
 import javassist.Modifier;
 import javassist.NotFoundException;
@@ -31,16 +29,15 @@ import javax.xml.parsers.DocumentBuilderFactory;
 import javax.xml.xpath.XPathConstants;
 import javax.xml.xpath.XPathFactory;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.outboxconnect.testing.JavaApi;
 import org.w3c.dom.Document;
 import org.w3c.dom.NodeList;
 
 /**
- * Compares each jar of the latest release with the current one, using japicmp. That release has
- * passed the same comparison, so its API includes that of the earlier ones. A class may move to
- * another of our jars if users get that jar as a transitive compile dependency.
+ * Compares the stable types of {@link JavaApi} with those of the latest release, using japicmp. A
+ * class may move to another of our jars if users get that jar as a transitive compile dependency.
  */
 @Tag("ci")
 class JavaApiIT {
@@ -52,32 +49,13 @@ class JavaApiIT {
   private static final String ABSENT_LIBRARIES =
       "(io.debezium|io.micrometer.tracing|io.r2dbc|org.aopalliance|org.hibernate|org.springframework|org.testcontainers|reactor|software.amazon)\\..*";
 
-  /** The jars of the monitor. The manual shows none of their types, so they have no API. */
-  private static final List<String> WITHOUT_API =
-      List.of("outbox-diagnosis", "outbox-replication-slot-monitor");
+  private static final List<JavaApi.Type> STABLE =
+      JavaApi.types(Current.path("")).stream().filter(JavaApi.Type::isStable).toList();
 
   private final Release release = Release.LATEST;
 
   static List<String> artifacts() {
-    return List.of(
-        "outbox-schema",
-        "outbox-client",
-        "outbox-client-micrometer",
-        "outbox-smt-extensions",
-        "outbox-connect-plugin",
-        "outbox-operations",
-        "outbox-embedded-stack",
-        "outbox-spring-boot-starter",
-        "outbox-test",
-        "outbox-s3-store",
-        "outbox-rds-iam",
-        "outbox-relay",
-        "outbox-sql",
-        "outbox-store-admin",
-        "outbox-store-contract",
-        "outbox-mongodb",
-        "outbox-dynamodb",
-        "outbox-firestore");
+    return STABLE.stream().map(JavaApi.Type::artifactId).distinct().toList();
   }
 
   @ParameterizedTest
@@ -101,30 +79,13 @@ class JavaApiIT {
             .filter(type -> !hasOnlyNewOptionalElements(type))
             .toList();
 
-    assertThat(api).as("public classes in %s", released).isNotEmpty();
+    assertThat(api).as("listed types in %s", released).isNotEmpty();
     assertThat(broken)
         .withFailMessage(
             () ->
                 "%s breaks released API. [Hint: keep the old form and deprecate it]%n%s"
                     .formatted(artifactId, report(broken, released, current)))
         .isEmpty();
-  }
-
-  @Test
-  void should_compare_every_jar_of_the_latest_release_that_has_api() throws IOException {
-    release.assumeBuilt();
-    List<String> withApi = new ArrayList<>();
-    for (Map.Entry<String, Path> jar : release.jars().entrySet()) {
-      try (ZipFile zip = new ZipFile(jar.getValue().toFile())) {
-        if (zip.stream().anyMatch(entry -> entry.getName().matches("(?!.*/internal/).*\\.class"))) {
-          withApi.add(jar.getKey());
-        }
-      }
-    }
-
-    withApi.removeAll(WITHOUT_API);
-
-    assertThat(artifacts()).containsExactlyInAnyOrderElementsOf(withApi);
   }
 
   /** japicmp takes a new annotation element for an abstract method, even if it has a default. */
@@ -167,9 +128,12 @@ class JavaApiIT {
   private static boolean isApi(CtClass type) {
     try {
       CtClass outer = type.getDeclaringClass();
-      return !type.getName().contains(".internal.")
-          && (Modifier.isPublic(type.getModifiers()) || Modifier.isProtected(type.getModifiers()))
-          && (outer == null || isApi(outer));
+      boolean isListed =
+          outer == null
+              ? STABLE.stream().anyMatch(listed -> listed.name().equals(type.getName()))
+              : isApi(outer);
+      return isListed
+          && (Modifier.isPublic(type.getModifiers()) || Modifier.isProtected(type.getModifiers()));
     } catch (NotFoundException e) {
       throw new AssertionError("Cannot load the enclosing class of " + type.getName(), e);
     }

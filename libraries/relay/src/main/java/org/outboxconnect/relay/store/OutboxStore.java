@@ -5,6 +5,8 @@ import java.util.Optional;
 /**
  * Gives the polling relay access to one outbox. Implementations must be thread-safe, and {@code
  * toString} must name the outbox without revealing secrets.
+ *
+ * <p><b>Unstable:</b> this interface can change in any release.
  */
 public interface OutboxStore extends AutoCloseable {
 

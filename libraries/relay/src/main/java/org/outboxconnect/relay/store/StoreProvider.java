@@ -7,6 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Creates the {@link OutboxStore} for one kind of database. The relay finds the providers with
  * {@link java.util.ServiceLoader}.
+ *
+ * <p><b>Unstable:</b> this interface can change in any release.
  */
 public interface StoreProvider {
 

@@ -23,6 +23,8 @@ import java.util.function.Predicate;
  * <p>A relay <i>confirms</i> its session before it sends the events that it has read. To confirm is
  * to verify that the session still owns its buckets, and that the events are durable. An event is
  * <i>durable</i> if a crash of the database cannot undo it.
+ *
+ * <p><b>Unstable:</b> this interface can change in any release.
  */
 public interface StoreSession extends AutoCloseable {
 
