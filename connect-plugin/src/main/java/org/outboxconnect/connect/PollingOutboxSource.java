@@ -4,8 +4,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
 import org.apache.kafka.common.config.Config;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
@@ -136,10 +134,7 @@ public final class PollingOutboxSource extends SourceConnector {
     }
     StandingRestart standing =
         new StandingRestart(
-            String.valueOf(given.get("name")),
-            Ticker.SYSTEM,
-            context::requestTaskReconfiguration,
-            tasks -> hasUnownedBucket(given, tasks));
+            String.valueOf(given.get("name")), Ticker.SYSTEM, context::requestTaskReconfiguration);
     restart = standing;
     if (given.get(DatabaseSettings.URL_CONFIG) == null) {
       RestartChannel channel =
@@ -150,28 +145,6 @@ public final class PollingOutboxSource extends SourceConnector {
       StoreRestarts channel = new StoreRestarts(given, new PollingConfig(given).urlStore());
       channel.listen(standing);
       stopListening = channel::close;
-    }
-  }
-
-  /**
-   * Returns whether any of the tasks with these indexes is not relaying. After the connector has
-   * restarted its tasks, {@link StandingRestart} uses the result to decide whether the restart has
-   * failed and must be repeated.
-   *
-   * <p>A running task always owns the bucket whose number is the task's index. For example, if
-   * nobody owns bucket 2 in the database, task 2 is not relaying. The only way to learn that a
-   * bucket is free is to acquire it, so this method acquires the free buckets and releases them at
-   * once. If a task starts while this method holds its bucket, the task may have to wait a second.
-   *
-   * @return empty if the database cannot be queried
-   */
-  private static Optional<Boolean> hasUnownedBucket(Map<String, String> given, Set<Integer> tasks) {
-    PollingConfig config = new PollingConfig(given);
-    try (OutboxStore store = config.hasUrl() ? config.urlStore() : postgresStore(config);
-        StoreSession session = store.open()) {
-      return Optional.of(!session.acquire(tasks).isEmpty());
-    } catch (StoreException | RuntimeException e) {
-      return Optional.empty();
     }
   }
 

@@ -72,7 +72,7 @@ final class CdcSimulation {
         "parks: %s, exactly-once: %s, standby: %s, page: %d"
             .formatted(parks, isExactlyOnce, server.standby, pageRows));
     this.writers = new Writers(copies, schedule, ledger, parks);
-    server.retriesParkedEvents = schedule.chance(85);
+    var unused = schedule.chance(85); // keeps the steps of the seeds that tests name
     broker.hidesMinInSync = !isExactlyOnce && schedule.chance(30);
     broker.topicWithLowLimit = worker.hasMetrics && schedule.chance(10) ? "invoice" : null;
     broker.changesKeys = schedule.chance(15);

@@ -170,11 +170,6 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
   }
 
   @Override
-  public boolean canRetry() {
-    return store.server.retriesParkedEvents;
-  }
-
-  @Override
   public List<Failed> failed() throws SQLException {
     List<Failed> failed = new ArrayList<>();
     rows()

@@ -123,9 +123,6 @@ final class MemoryServer {
     }
   }
 
-  /** False for a schema before V26. */
-  boolean retriesParkedEvents = true;
-
   final Standby standby;
   final MemoryGaps gaps;
   final TableLocks locks = new TableLocks();

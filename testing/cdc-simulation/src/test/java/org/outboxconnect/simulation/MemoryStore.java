@@ -3,7 +3,6 @@ package org.outboxconnect.simulation;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.Column;
@@ -159,7 +158,7 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
   }
 
   @Override
-  public Optional<SpillStore> takeSpilled(Findings findings, String session, Position stored)
+  public SpillStore takeSpilled(Findings findings, String session, Position stored)
       throws SQLException {
     connected()
         .update(
@@ -177,7 +176,7 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
             tables.staleOffsetMicros == stored.commitMicros(),
             Long.MIN_VALUE,
             tables.lastSpilledTransaction);
-    return Optional.of(new MemorySpillStore(this, session, state));
+    return new MemorySpillStore(this, session, state);
   }
 
   @Override

@@ -104,7 +104,7 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
     this.broker = broker;
     this.schedule = schedule;
     this.ledger = ledger;
-    this.connector = new SimulatedConnector(schedule, this::reconfigure, () -> task == null);
+    this.connector = new SimulatedConnector(schedule, this::reconfigure);
     this.chain = new MemoryChain(schedule.chance(70));
     this.hasMetrics = schedule.chance(75);
     this.habits =

@@ -40,7 +40,6 @@ final class Operator {
     return row.state() == HeldState.PARKED
         && (!row.columns().texts().contains(Event.Payload.VALID.json)
             || row.refusal() == Tables.Refusal.NONE // it was dropped after a probe
-            || !server.retriesParkedEvents
             || row.failure().attempts() > ParkedRetries.MAX_RETRIES);
   }
 

@@ -5,7 +5,6 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
@@ -65,9 +64,6 @@ record StoreCalls(Runnable interleave, Schedule schedule, Defect defect) {
     if (reachesServer) {
       note(call, result);
       interleave.run();
-    }
-    if (result instanceof Optional<?> found && found.orElse(null) instanceof SpillStore store) {
-      return Optional.of(wrap(SpillStore.class, store));
     }
     Class<?> type = call.method.getReturnType();
     return PORTS.contains(type) ? wrap(type, result) : result;

@@ -300,7 +300,6 @@ abstract class StoreContractTest {
     held.parkRefused(1, "order", "DataException");
     held.parkRefused(1, "order", "ConnectException");
 
-    assertThat(held.canRetry()).isTrue();
     assertThat(held.failed()).containsExactly(new HeldStore.Failed(1, A, "ConnectException", 2));
     assertThat(held.operatorChanges(-1).orElseThrow().parkedTopics()).isEmpty();
     assertThat(held.parked(1).orElseThrow().columns()).isEqualTo(queued(1, 100, A).columns());
@@ -452,7 +451,7 @@ abstract class StoreContractTest {
   }
 
   private SpillStore spilled(Position stored) throws SQLException {
-    return store.takeSpilled(findings, session, stored).orElseThrow();
+    return store.takeSpilled(findings, session, stored);
   }
 
   private ChangeStream stream() throws SQLException {

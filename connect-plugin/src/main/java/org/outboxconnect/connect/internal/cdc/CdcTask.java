@@ -76,16 +76,14 @@ public final class CdcTask extends SourceTask {
     if (!problems.isEmpty()) {
       throw new Problem.Blocked(problems.get(0));
     }
-    Map<String, String> settings = CdcValidation.withPossiblePolicy(given);
-    config = new CdcConfig(settings);
+    config = new CdcConfig(given);
     TaskMetrics.register(progress.counters, context);
     Connections connections = () -> connect(config);
     Feedback feedback = Feedback.of(new Reports(connections, config.slot()), restarts);
     RelaySource events = new RelaySource(config);
     source = events;
     Delivery started =
-        worker.start(
-            new WorkerSetup.Task(settings, 0, context), events.inspector, events, feedback);
+        worker.start(new WorkerSetup.Task(given, 0, context), events.inspector, events, feedback);
     delivery = started;
     TaskServices services =
         new TaskServices(

@@ -23,16 +23,12 @@ import org.outboxconnect.connect.internal.cdc.reader.DebeziumStream;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.records.internal.guard.UnknownKeys;
 import org.outboxconnect.smt.internal.plugin.SingleRelease;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Answers Connect's {@code config/validate} request for the CDC connector. It checks the settings
  * first, and checks the database only if they are valid.
  */
 public final class CdcValidation {
-
-  private static final Logger LOG = LoggerFactory.getLogger(CdcValidation.class);
 
   private CdcValidation() {}
 
@@ -107,40 +103,6 @@ public final class CdcValidation {
     return problems;
   }
 
-  /**
-   * Returns the settings that the task can use with the installed outbox schema. Normally these are
-   * the given settings.
-   *
-   * <p>The setting {@code on.violation=park} needs a schema that can store a parked event. If the
-   * schema is too old for that, this method changes the value to {@code fail}, so an event that
-   * cannot be sent fails the task. The value is replaced instead of rejected, because whoever
-   * deploys the connector may not know the schema's version. Once the schema has been migrated,
-   * {@link RecoveryWatch} restarts the task, and the new task uses {@code park}.
-   */
-  static Map<String, String> withPossiblePolicy(Map<String, String> settings) {
-    CdcConfig config = new CdcConfig(settings);
-    if (!new ConnectorModel(config.given()).parks()) {
-      return settings;
-    }
-    Problem tooOld = DatabaseCheck.tooOldToPark(policyKey(config));
-    try (CdcConnection database = CdcConnection.open(config)) {
-      if (!DatabaseCheck.of(database, config).problems.contains(tooOld)) {
-        return settings;
-      }
-    } catch (SQLException | RuntimeException e) {
-      LOG.debug("Cannot check the schema; the task's session reports why", e);
-      return settings;
-    }
-    LOG.warn("An event that cannot be sent fails this task. {}", tooOld.text());
-    Map<String, String> failing = new HashMap<>(settings);
-    failing.put(policyKey(config), "fail");
-    return failing;
-  }
-
-  private static String policyKey(CdcConfig config) {
-    return new ConnectorModel(config.given()).ruleKey("on.violation");
-  }
-
   private static List<Problem> databaseProblems(CdcConfig config) {
     try (CdcConnection database = CdcConnection.open(config)) {
       if (config.isOneTable()) {
@@ -148,7 +110,6 @@ public final class CdcValidation {
       }
       DatabaseCheck check = DatabaseCheck.of(database, config);
       List<Problem> problems = new ArrayList<>(check.problems);
-      problems.remove(DatabaseCheck.tooOldToPark(policyKey(config)));
       problems.addAll(OwnedSettings.filterProblems(config.given(), check.outboxes));
       if (problems.isEmpty()) {
         problems.addAll(check.harmfulChanges(database, config));

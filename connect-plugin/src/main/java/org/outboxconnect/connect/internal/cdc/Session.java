@@ -123,19 +123,17 @@ final class Session implements SlotSession {
       services.ticker().sleep(SETTLE_PAUSE_MILLIS);
     }
     Position stored = services.storedOffset().get();
-    SpillTable spills = store.takeSpilled(checked, id, stored).map(SpillTable::new).orElse(null);
+    SpillTable spills = new SpillTable(store.takeSpilled(checked, id, stored));
     Slot slot = new Slot(store.slot(), config, progress.spillWait);
     Parking parking = services.parking();
     if (parking != null) {
-      stored =
-          unlessHeldEventsDiffer(stored, slot, checked, spills != null && spills.isOffsetStale());
+      stored = unlessHeldEventsDiffer(stored, slot, checked, spills.isOffsetStale());
       if (!progress.sent.isEmpty()
           && HeldSince.of(progress.sent, store, checked, id) != HeldSince.NOTHING) {
         progress.sent = Position.NONE;
       }
     }
-    Position delivered =
-        spills == null ? slot.resume(stored) : spills.resume(slot, config, stored, progress.sent);
+    Position delivered = spills.resume(slot, config, stored, progress.sent);
     startLsn = store.slot().idlePosition();
     if (parking != null) {
       holding = new Holding(store, config, id, parking, progress.flags, services.ticker());
@@ -143,16 +141,13 @@ final class Session implements SlotSession {
     Position.Origin origin = new Position.Origin(Position.source(config), id, startLsn);
     ChangeStream changes = store.stream(origin);
     stream.set(changes);
-    if (spills != null) {
-      // Give the offsets of spilled changes an empty session ID, so that they are never confirmed
-      // to the slot. The method confirm() accepts only offsets that have this session's ID.
-      ChangeDecoder decoder =
-          new ChangeDecoder(config, store.catalog(), new Position.Origin(origin.source(), "", 0));
-      spilled = new SpilledStream(changes, spills, decoder, services.ticker(), progress.unspilled);
-      changes = spilled;
-    }
+    // Give the offsets of spilled changes an empty session ID, so that they are never confirmed
+    // to the slot. The method confirm() accepts only offsets that have this session's ID.
+    ChangeDecoder decoder =
+        new ChangeDecoder(config, store.catalog(), new Position.Origin(origin.source(), "", 0));
+    spilled = new SpilledStream(changes, spills, decoder, services.ticker(), progress.unspilled);
     store.onShutdown(this::closeStream);
-    merge = new Merge(store, config, changes, fallback, origin, delivered);
+    merge = new Merge(store, config, spilled, fallback, origin, delivered);
     mayConfirm = true;
     LOG.info(
         "Streaming slot [{}] of {} from LSN {}",

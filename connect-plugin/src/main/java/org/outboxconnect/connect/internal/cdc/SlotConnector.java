@@ -1,11 +1,8 @@
 package org.outboxconnect.connect.internal.cdc;
 
-import java.sql.Connection;
-import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.apache.kafka.common.config.Config;
 import org.apache.kafka.connect.connector.Task;
 import org.apache.kafka.connect.source.SourceConnector;
@@ -14,7 +11,6 @@ import org.outboxconnect.connect.internal.MaskedErrors;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.delivery.RestartChannel;
 import org.outboxconnect.connect.internal.delivery.StandingRestart;
-import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.relay.internal.engine.Ticker;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.outboxconnect.smt.internal.plugin.SingleRelease;
@@ -24,11 +20,6 @@ import org.outboxconnect.smt.internal.plugin.SingleRelease;
  * restarts it when the task asks for that, or when a problem in the database has been fixed.
  */
 public abstract class SlotConnector extends SourceConnector {
-
-  private static final String IS_SLOT_ACTIVE =
-      "SELECT FROM pg_catalog.pg_replication_slots WHERE slot_name = ? AND active";
-
-  private static final int NETWORK_TIMEOUT_MILLIS = 30_000;
 
   private volatile Map<String, String> taskSettings = Map.of();
   private volatile @Nullable StandingRestart restart;
@@ -44,23 +35,11 @@ public abstract class SlotConnector extends SourceConnector {
         new StandingRestart(
             String.valueOf(settings.get("name")),
             Ticker.SYSTEM,
-            context::requestTaskReconfiguration,
-            tasks -> isSlotUnused(config));
+            context::requestTaskReconfiguration);
     restart = standing;
     watch = RecoveryWatch.start(config, context().offsetStorageReader(), standing::restart);
     restarts = new RestartChannel(settings, () -> CdcTask.connect(config));
     restarts.listen(standing);
-  }
-
-  /** Whether no process is reading the slot. Empty if the database cannot be queried. */
-  private static Optional<Boolean> isSlotUnused(CdcConfig config) {
-    try (Connection connection = CdcTask.connect(config)) {
-      connection.setNetworkTimeout(Runnable::run, NETWORK_TIMEOUT_MILLIS);
-      return Optional.of(
-          Queries.query(connection, IS_SLOT_ACTIVE, row -> true, config.slot()).isEmpty());
-    } catch (SQLException | RuntimeException e) {
-      return Optional.empty();
-    }
   }
 
   /** Returns the settings of a single task, because a slot can have only one reader. */

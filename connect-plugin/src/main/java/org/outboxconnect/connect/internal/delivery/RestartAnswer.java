@@ -11,13 +11,11 @@ import java.util.regex.Pattern;
  * <p>A task asks its connector for a restart with a {@link RestartRequest}. The connector then puts
  * the request and an ID for the restart into the settings of its tasks. This change of the settings
  * makes Connect restart the tasks. Connect may fail to create a new task, so the connector repeats
- * the restart until the tasks answer with this message (see {@link StandingRestart}). Connectors of
- * earlier releases ignore the message.
+ * the restart until the tasks answer with this message (see {@link StandingRestart}).
  *
  * @param requestMillis the time of the {@link RestartRequest} that the connector has put into the
  *     tasks' settings, or 0 if the settings contain no request
- * @param restartId the restart's ID in the tasks' settings, or 0 if the connector is of release
- *     0.7.0, which sets no ID
+ * @param restartId the restart's ID in the tasks' settings
  * @param tasks a bit set of the tasks that are answering, in which bit n stands for the task with
  *     index n
  */
@@ -34,9 +32,8 @@ record RestartAnswer(long requestMillis, long restartId, long tasks) {
   static Optional<RestartAnswer> of(Map<String, String> settings, int task) {
     RestartRequest request = RestartRequest.parse(settings.get(RestartRequest.KEY));
     String id = String.valueOf(settings.get(StandingRestart.ID_KEY));
-    long restartId = ID.matcher(id).matches() ? Long.parseLong(id) : 0;
-    return restartId != 0 || request.stands()
-        ? Optional.of(new RestartAnswer(request.atMillis(), restartId, 1L << task))
+    return ID.matcher(id).matches()
+        ? Optional.of(new RestartAnswer(request.atMillis(), Long.parseLong(id), 1L << task))
         : Optional.empty();
   }
 

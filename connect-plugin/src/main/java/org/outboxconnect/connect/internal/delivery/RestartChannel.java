@@ -49,10 +49,8 @@ public final class RestartChannel implements AutoCloseable {
    * The prefix of a reply. A reply tells the sender to stop repeating its message.
    *
    * <p>The connector's worker can die in the middle of a restart. The sender of a request therefore
-   * has to keep repeating it until the restart is complete. For this purpose, {@link #send} marks
-   * each request as <i>standing</i>, which tells the connector to reply only after the restarted
-   * tasks have answered. A connector of release 0.7.0 ignores that mark, and replies as soon as it
-   * gets the request.
+   * has to keep repeating it until the restart is complete. The connector replies to a request only
+   * after the restarted tasks have answered.
    */
   private static final String RECEIVED = "received ";
 
@@ -156,7 +154,7 @@ public final class RestartChannel implements AutoCloseable {
    */
   void send(RestartRequest request) {
     long number = requests.incrementAndGet();
-    String text = request.standing().text();
+    String text = request.text();
     Resending resending = Resending.ofRequest(Ticker.SYSTEM);
     start(
         () ->

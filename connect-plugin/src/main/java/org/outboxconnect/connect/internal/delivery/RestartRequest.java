@@ -39,13 +39,6 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
   private static final Pattern FORM =
       Pattern.compile("(NEW_PRODUCER|METRICS) (\\d{1,18}) ([\\w.,-]*) ([\\w.,=-]*);");
 
-  /**
-   * The item at the end of {@code topics} that marks a <i>standing</i> request. A standing request
-   * is repeated until the restarted tasks answer that they have started (see {@link
-   * RestartAnswer}). Earlier releases ignore this item, but keep it when they pass the request on.
-   */
-  private static final String STANDS = ",until-answered";
-
   private static final Pattern WINDOW = Pattern.compile("([\\w.-]+)=(\\d{1,9})");
 
   /** Why a task asks for a restart. */
@@ -67,23 +60,6 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
         .forEach(window -> windows.put(window.group(1), Long.valueOf(window.group(2))));
     return new RestartRequest(
         Reason.valueOf(form.group(1)), Long.parseLong(form.group(2)), form.group(3), windows);
-  }
-
-  /**
-   * Returns this request marked as standing, so that its sender and the connector repeat it until
-   * the restarted tasks answer.
-   */
-  RestartRequest standing() {
-    return new RestartRequest(reason, atMillis, topics + STANDS, windows);
-  }
-
-  /**
-   * Whether the request is repeated until it is answered. The result is false for a request from a
-   * task of release 0.7.0. Such a request would probably never be answered, because tasks of that
-   * release send no answers, and the successor probably runs the same release.
-   */
-  boolean stands() {
-    return topics.endsWith(STANDS);
   }
 
   List<String> topicList() {

@@ -5,7 +5,6 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
@@ -26,12 +25,6 @@ import org.slf4j.LoggerFactory;
  * <p>As soon as Connect has started a task, the task <i>answers</i> by sending the connector a
  * {@link RestartAnswer}. The answer counts even if the task fails afterwards. A task that has not
  * answered is called <i>silent</i>.
- *
- * <p>Silence does not prove that a task is down, because a task of release 0.7.0 never answers.
- * This class therefore also checks whether the database shows the silent tasks at work (see {@link
- * Presence}). The restart is repeated only while at least one silent task is <i>absent</i>, which
- * means that the task neither uses a slot nor owns a bucket. A bucket is a group of aggregates
- * whose events one polling task publishes.
  *
  * <p>Pausing the connector also ends the repetitions, because Connect then stops the {@code
  * Connector} object.
@@ -61,25 +54,7 @@ public final class StandingRestart {
    */
   private static final int AGE_PER_PAUSE = 10;
 
-  /**
-   * How long the database must show the silent tasks as present before the connector stops waiting
-   * for their answers. If a task's worker dies, the database keeps the task's session for a while,
-   * so the dead task still appears to be present. A brief presence therefore does not prove that a
-   * task is running. This constant exceeds the time for which the database keeps a dead task's
-   * session.
-   */
-  private static final long PRESENCE_AS_ANSWER_MILLIS = 120_000;
-
   private static final int REMEMBERED_REQUESTS = 256;
-
-  /**
-   * Asks the database which of the connector's tasks are present. A task is present if it is using
-   * a slot or owns a bucket, and absent if it does neither.
-   */
-  public interface Presence {
-    /** Whether any of these tasks is absent. The result is empty if the database cannot tell. */
-    Optional<Boolean> isAnyAbsent(Set<Integer> tasks);
-  }
 
   /** A restart that some task has not answered. */
   private final class Unanswered {
@@ -87,7 +62,6 @@ public final class StandingRestart {
     final long firstId = id;
     final Set<Integer> answered = new HashSet<>();
     long dueMillis = sinceMillis;
-    @Nullable Long presentSinceMillis;
 
     void postpone(long atLeastMillis) {
       long pause = Math.min((now() - sinceMillis) / AGE_PER_PAUSE, MAX_PAUSE_MILLIS);
@@ -97,7 +71,6 @@ public final class StandingRestart {
 
     void expectAllTasks() {
       answered.clear();
-      presentSinceMillis = null;
       postpone(0);
     }
 
@@ -112,7 +85,6 @@ public final class StandingRestart {
   private final String connector;
   private final Ticker ticker;
   private final Runnable reconfigure;
-  private final Presence presence;
   private final Deque<RestartRequest> taken = new ArrayDeque<>();
   private volatile Map<String, String> settings = Map.of();
   private volatile int taskCount = 1;
@@ -127,11 +99,10 @@ public final class StandingRestart {
    * @param reconfigure makes Connect ask the connector for the tasks' settings again. Connect
    *     restarts the tasks if those settings have changed
    */
-  public StandingRestart(String connector, Ticker ticker, Runnable reconfigure, Presence presence) {
+  public StandingRestart(String connector, Ticker ticker, Runnable reconfigure) {
     this.connector = connector;
     this.ticker = ticker;
     this.reconfigure = reconfigure;
-    this.presence = presence;
   }
 
   /**
@@ -158,7 +129,7 @@ public final class StandingRestart {
         taken.removeFirst();
       }
       LOG.info("Restarting the tasks of connector [{}] at a task's request", connector);
-      restart(request.stands());
+      restart(true);
     }
     return isAnswered() || !request.equals(taken.peekLast());
   }
@@ -236,23 +207,13 @@ public final class StandingRestart {
     if (restart == null || now() < restart.dueMillis) {
       return;
     }
-    Optional<Boolean> isAbsent = presence.isAnyAbsent(restart.silent());
-    restart.postpone(0);
-    if (isAbsent.isEmpty()) {
-      restart.presentSinceMillis = null;
-    } else if (isAbsent.get()) {
-      LOG.warn(
-          "Tasks {} of connector [{}] have not started since their restart {} seconds ago. Restarting the tasks again. [Hint: their status in Kafka Connect has the cause]",
-          restart.silent(),
-          connector,
-          TimeUnit.MILLISECONDS.toSeconds(now() - restart.sinceMillis));
-      advanceId();
-      reconfigureTasks();
-    } else if (restart.presentSinceMillis == null) {
-      restart.presentSinceMillis = now();
-    } else if (now() - restart.presentSinceMillis >= PRESENCE_AS_ANSWER_MILLIS) {
-      unanswered = null;
-    }
+    LOG.warn(
+        "Tasks {} of connector [{}] have not started since their restart {} seconds ago. Restarting the tasks again. [Hint: their status in Kafka Connect has the cause]",
+        restart.silent(),
+        connector,
+        TimeUnit.MILLISECONDS.toSeconds(now() - restart.sinceMillis));
+    advanceId();
+    reconfigureTasks();
   }
 
   private long now() {

@@ -54,12 +54,10 @@ public final class StoreRestarts implements AutoCloseable {
     start(
         () -> {
           try (store) {
-            Optional<String> first = Optional.empty();
             do {
               Optional<String> last = read();
-              first = first.or(() -> last);
               if (last.isPresent() && closed.getCount() > 0) {
-                take(last.get(), last.equals(first), restart);
+                take(last.get(), restart);
               } else {
                 restart.listensAgain();
               }
@@ -92,16 +90,10 @@ public final class StoreRestarts implements AutoCloseable {
         .orElse("");
   }
 
-  /**
-   * Passes a request or an answer to the connector's {@link StandingRestart}.
-   *
-   * <p>Tasks of release 0.7.0 send no answers, so a request from such a task stays in the store
-   * even after the restart. If such a request was already in the store when this connector started,
-   * it concerns earlier tasks, and this method ignores it.
-   */
-  private static void take(String message, boolean precedesConnector, StandingRestart restart) {
+  /** Passes a request or an answer to the connector's {@link StandingRestart}. */
+  private static void take(String message, StandingRestart restart) {
     RestartRequest request = RestartRequest.parse(message);
-    if (request.stands() || !(precedesConnector || request.equals(RestartRequest.NONE))) {
+    if (!request.equals(RestartRequest.NONE)) {
       restart.take(request);
     }
     RestartAnswer.parse(message).ifPresent(restart::take);
@@ -117,11 +109,11 @@ public final class StoreRestarts implements AutoCloseable {
     long number = requests.incrementAndGet();
     // Convert the request to text and back, so that it equals the request that is later read
     // from the store.
-    RestartRequest standing = RestartRequest.parse(request.standing().text());
+    RestartRequest posted = RestartRequest.parse(request.text());
     AtomicBoolean isPosted = new AtomicBoolean();
     resend(
         Resending.ofRequest(Ticker.SYSTEM),
-        () -> requests.get() != number || isRequestSettled(standing, isPosted));
+        () -> requests.get() != number || isRequestSettled(posted, isPosted));
   }
 
   private boolean isRequestSettled(RestartRequest request, AtomicBoolean isPosted)

@@ -9,7 +9,6 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,9 +27,7 @@ class RestartChannelIT {
   @Test
   void should_pass_on_only_the_requests_of_its_own_role_and_then_the_answer() throws Exception {
     AtomicInteger restarts = new AtomicInteger();
-    StandingRestart restart =
-        new StandingRestart(
-            "any", Ticker.SYSTEM, restarts::incrementAndGet, tasks -> Optional.empty());
+    StandingRestart restart = new StandingRestart("any", Ticker.SYSTEM, restarts::incrementAndGet);
     RestartRequest own = new RestartRequest(Reason.NEW_PRODUCER, 2, "t", Map.of("t", 4_096L));
     try (WorkFolder folder = WorkFolder.create();
         PostgresServer postgres = PostgresServer.builder().start(folder);
@@ -51,7 +48,7 @@ class RestartChannelIT {
 
       Wait.require("a restart", TIMEOUT, () -> restarts.get() > 0);
       Map<String, String> ofTask = restart.settingsOfTasks(1);
-      assertThat(ofTask).containsEntry(RestartRequest.KEY, own.standing().text());
+      assertThat(ofTask).containsEntry(RestartRequest.KEY, own.text());
       assertThat(restart.isAnswered()).isFalse();
 
       channel.answer(ofTask, 0);

@@ -24,8 +24,7 @@ class StoreRestartsTest {
     RestartRequest request = new RestartRequest(Reason.NEW_PRODUCER, 1, "t", Map.of());
     AtomicInteger restarts = new AtomicInteger();
     StandingRestart restart =
-        new StandingRestart(
-            "outbox", Ticker.SYSTEM, restarts::incrementAndGet, tasks -> Optional.empty());
+        new StandingRestart("outbox", Ticker.SYSTEM, restarts::incrementAndGet);
     FailingStore store = new FailingStore();
 
     try (StoreRestarts channel = new StoreRestarts(Map.of("name", "outbox"), store)) {
@@ -34,7 +33,7 @@ class StoreRestartsTest {
       channel.listen(restart);
       Wait.require("the restart", TIMEOUT, () -> restarts.get() > 0);
       Map<String, String> ofTasks = restart.settingsOfTasks(2);
-      assertThat(ofTasks).containsEntry(RestartRequest.KEY, request.standing().text());
+      assertThat(ofTasks).containsEntry(RestartRequest.KEY, request.text());
       assertThat(restart.isAnswered()).isFalse();
 
       channel.answer(ofTasks, 0);

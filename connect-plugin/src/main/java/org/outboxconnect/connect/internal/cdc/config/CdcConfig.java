@@ -26,7 +26,7 @@ import org.outboxconnect.records.internal.header.SendTimes;
 public final class CdcConfig {
 
   static final String HOST = "database.hostname";
-  static final String DATABASE = "database.dbname";
+  public static final String DATABASE = "database.dbname";
   public static final String USER = "database.user";
   public static final String PASSWORD = "database.password";
   public static final String CONNECTION_FACTORY = "database.connection.factory.class";

@@ -20,9 +20,8 @@ sealed interface Decision {
   Hold QUEUE = new Hold(new HeldStore.HoldReason(HeldState.QUEUED, null), "");
 
   /**
-   * Holds an event until its partition is available. This case has no {@link HeldState} of its own,
-   * because earlier releases would not recognize an additional state. The event is stored as {@code
-   * QUEUED}, with the reason {@code topic_unavailable}.
+   * Holds an event until its partition is available. The event is stored as {@code QUEUED}, with
+   * the reason {@code topic_unavailable}.
    */
   Hold AWAIT_PARTITION =
       new Hold(

@@ -304,17 +304,13 @@ public final class Holding {
    *   <li>{@code REPEATED}: the event is parked already, and this record is an automatic retry of
    *       it.
    *   <li>{@code TEMPORARY}: the relay would retry the parked event automatically.
-   *   <li>{@code FINAL}: only an operator could retry the parked event, because the outbox schema
-   *       is too old for automatic retries.
    * </ul>
    */
   public Observation.Parking parkingOf(SourceRecord record) {
     if (state instanceof Releasing releasing && releasing.release.isRetrying(record)) {
       return Observation.Parking.REPEATED;
     }
-    return tables.all().stream().allMatch(release -> release.table.store.canRetry())
-        ? Observation.Parking.TEMPORARY
-        : Observation.Parking.FINAL;
+    return Observation.Parking.TEMPORARY;
   }
 
   /**

@@ -50,9 +50,6 @@ final class Retries {
    * one call per pass is enough.
    */
   void reload() throws SQLException {
-    if (!store.canRetry()) {
-      return;
-    }
     List<HeldStore.Failed> failed = store.failed();
     Set<Long> sequences =
         failed.stream().map(HeldStore.Failed::sequence).collect(Collectors.toSet());

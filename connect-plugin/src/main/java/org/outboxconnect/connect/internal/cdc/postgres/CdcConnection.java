@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
@@ -61,6 +62,7 @@ public final class CdcConnection implements AutoCloseable {
 
   private final Connection connection;
   private volatile List<String> installations = List.of();
+  private volatile List<String> activeInstallations = List.of();
 
   /**
    * Lets one thread at a time set {@code lock_timeout} and run its statements. The threads share
@@ -130,14 +132,25 @@ public final class CdcConnection implements AutoCloseable {
     }
   }
 
-  /** The installations that have a function of this name which the connector's role may execute. */
-  List<String> installationsWith(String function) throws SQLException {
-    List<String> found =
-        query(
-            "SELECT pronamespace::regnamespace::text FROM pg_proc WHERE proname = ?::name AND has_function_privilege(oid, 'EXECUTE')",
-            row -> row.getString(1),
-            function);
-    return installations.stream().filter(found::contains).toList();
+  /** Whether an installation has a function of this name that the connector's role may execute. */
+  boolean mayCall(String installation, String function) throws SQLException {
+    return one(
+        "SELECT EXISTS (SELECT FROM pg_proc WHERE pronamespace = to_regnamespace(?) AND proname = ?::name AND has_function_privilege(oid, 'EXECUTE'))",
+        row -> row.getBoolean(1),
+        installation,
+        function);
+  }
+
+  /**
+   * The installations that have a table in the slot's publication, as the last successful check
+   * found them. Only these are known to have the functions of this release.
+   */
+  List<String> activeInstallations() {
+    return activeInstallations;
+  }
+
+  void noteActive(Collection<String> found) {
+    activeInstallations = List.copyOf(found);
   }
 
   /**

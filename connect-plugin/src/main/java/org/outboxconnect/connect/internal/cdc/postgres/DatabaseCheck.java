@@ -27,8 +27,6 @@ public final class DatabaseCheck {
       SELECT CASE WHEN pg_is_in_recovery() THEN 'standby' WHEN rolreplication OR rolsuper THEN 'ok' ELSE 'role' END
       FROM pg_roles WHERE rolname = current_user
       """;
-  private static final String HOLDING_SCHEMAS =
-      "SELECT pronamespace::regnamespace::text FROM pg_proc WHERE proname = 'outbox_cdc_hold'";
 
   /**
    * Builds the statements that add {@code created_at} to a publication's column lists. In
@@ -89,9 +87,8 @@ public final class DatabaseCheck {
     if (findings.problems.isEmpty()) {
       findings.requireTables(database, config);
     }
-    ConnectorModel connector = new ConnectorModel(config.given());
-    if (connector.parks()) {
-      findings.requireHeldTables(database, connector.ruleKey("on.violation"));
+    for (String installation : findings.activeInstallations) {
+      findings.requireCurrent(database, installation);
     }
     return findings;
   }
@@ -110,35 +107,22 @@ public final class DatabaseCheck {
     }
   }
 
-  private void requireHeldTables(CdcConnection database, String key) throws SQLException {
-    if (database.installationsWith("outbox_cdc_hold").containsAll(activeInstallations)) {
-      return;
+  private void requireCurrent(CdcConnection database, String installation) throws SQLException {
+    int oldest = Installations.OLDEST_OUTBOX;
+    if (Installations.isOlderThan(database.jdbc(), installation, "outbox", oldest)) {
+      problems.add(
+          new Problem(
+              CdcConfig.DATABASE,
+              "the outbox in schema %s is older than V%d, so its events wait"
+                  .formatted(installation, oldest),
+              "run outboxctl install"));
+    } else if (!database.mayCall(installation, "outbox_cdc_hold")) {
+      problems.add(
+          new Problem(
+              CdcConfig.USER,
+              "the role may not call all of the relay's functions in schema " + installation,
+              "run outboxctl install, or schema/admin/1_roles.sql"));
     }
-    boolean mayHoldEvents =
-        database.query(HOLDING_SCHEMAS, row -> row.getString(1)).stream()
-            .anyMatch(activeInstallations::contains);
-    problems.add(
-        mayHoldEvents
-            ? new Problem(
-                key,
-                "an outbox schema is older than V19, or the role may not use its table of held events",
-                "run outboxctl install, or the outbox migrations and schema/admin/1_roles.sql; until then, use fail")
-            : tooOldToPark(key));
-  }
-
-  /**
-   * Creates the problem that reports an outbox schema as too old to store parked events. A task
-   * that finds this problem at its start uses {@code on.violation=fail} instead of {@code park}.
-   *
-   * <p>With a newer schema, that change of policy would be unsafe. The table {@code outbox_held}
-   * stores the parked events and the events that wait behind them, and a task with {@code fail}
-   * would never send those. The old schema lacks that table, so no event is left behind.
-   */
-  public static Problem tooOldToPark(String policyKey) {
-    return new Problem(
-        policyKey,
-        "the outbox schema is older than V19, so it cannot store parked events",
-        "run outboxctl install, or the outbox migrations and schema/admin/1_roles.sql; until then, a restarted task applies fail");
   }
 
   private void add(String installation, String kind, String detail) {
@@ -194,7 +178,7 @@ public final class DatabaseCheck {
     ConnectorModel connector = new ConnectorModel(config.given());
     String topicsKey = connector.ruleKey(ExplicitTopics.KEY);
     List<Problem> harmful = new ArrayList<>(unpublishedColumns(database, connector));
-    for (String installation : database.installationsWith("outbox_cdc_hold")) {
+    for (String installation : activeInstallations) {
       if (!connector.parks()
           && !PostgresHeldStore.aggregates(database, installation, config.slot(), Long.MIN_VALUE, 1)
               .isEmpty()) {
@@ -237,6 +221,10 @@ public final class DatabaseCheck {
       }
     }
     return List.of();
+  }
+
+  List<String> activeInstallations() {
+    return List.copyOf(activeInstallations);
   }
 
   Findings orThrow() {

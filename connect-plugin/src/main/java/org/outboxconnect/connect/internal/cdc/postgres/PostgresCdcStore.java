@@ -3,7 +3,6 @@ package org.outboxconnect.connect.internal.cdc.postgres;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.Optional;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Chain;
@@ -96,6 +95,7 @@ public final class PostgresCdcStore implements CdcStore {
   @Override
   public Findings register() throws SQLException {
     Findings checked = DatabaseCheck.of(database, config).orThrow();
+    database.noteActive(checked.activeInstallations());
     for (String installation : checked.activeInstallations()) {
       database.run(
           "SELECT %s.outbox_cdc_register(?::text, ?::text, ?, ?) FROM %s"
@@ -132,23 +132,21 @@ public final class PostgresCdcStore implements CdcStore {
   public CopiesLeft settleCopies(Findings findings) throws SQLException {
     record Settled(long restored, long deleted) {}
     CopiesLeft left = CopiesLeft.NONE;
-    for (String installation : database.installationsWith("outbox_cdc_settle_copies")) {
-      if (findings.activeInstallations().contains(installation)) {
-        Settled settled =
-            database.one(
-                "SELECT * FROM %s.outbox_cdc_settle_copies(?::text, ?)".formatted(installation),
-                row -> new Settled(row.getLong(1), row.getLong(2)),
-                config.slot(),
-                COPIES_PER_CALL);
-        if (settled.restored > 0) {
-          LOG.warn(
-              "Slot [{}] has skipped events. Restored {} safety copies as fallback rows",
+    for (String installation : findings.activeInstallations()) {
+      Settled settled =
+          database.one(
+              "SELECT * FROM %s.outbox_cdc_settle_copies(?::text, ?)".formatted(installation),
+              row -> new Settled(row.getLong(1), row.getLong(2)),
               config.slot(),
-              settled.restored);
-          return CopiesLeft.TO_RESTORE;
-        } else if (settled.deleted >= COPIES_PER_CALL) {
-          left = CopiesLeft.TO_DELETE;
-        }
+              COPIES_PER_CALL);
+      if (settled.restored > 0) {
+        LOG.warn(
+            "Slot [{}] has skipped events. Restored {} safety copies as fallback rows",
+            config.slot(),
+            settled.restored);
+        return CopiesLeft.TO_RESTORE;
+      } else if (settled.deleted >= COPIES_PER_CALL) {
+        left = CopiesLeft.TO_DELETE;
       }
     }
     return left;
@@ -180,15 +178,11 @@ public final class PostgresCdcStore implements CdcStore {
         "SELECT " + installation + ".outbox_cdc_held_begin(?::text, ?::uuid)",
         config.slot(),
         session);
-    boolean canRetry = database.installationsWith("outbox_cdc_parked_event").contains(installation);
-    boolean remembersCommands =
-        database.installationsWith("outbox_cdc_discards_of").contains(installation);
-    return new PostgresHeldStore(
-        database, installation, config.slot(), session, canRetry, remembersCommands);
+    return new PostgresHeldStore(database, installation, config.slot(), session);
   }
 
   @Override
-  public Optional<SpillStore> takeSpilled(Findings findings, String session, Position stored)
+  public SpillStore takeSpilled(Findings findings, String session, Position stored)
       throws SQLException {
     return PostgresSpillStore.declare(database, config, findings, session, stored);
   }

@@ -22,13 +22,7 @@ import org.outboxconnect.postgresql.internal.replication.PgOutput;
  *
  * <p>In the SQL functions, an event's sequence number is named {@code place}.
  */
-record PostgresHeldStore(
-    CdcConnection database,
-    String installation,
-    String slot,
-    String session,
-    boolean canRetry,
-    boolean remembersCommands)
+record PostgresHeldStore(CdcConnection database, String installation, String slot, String session)
     implements HeldStore {
 
   private static final int PAGE_ROWS = 1_024;
@@ -77,9 +71,6 @@ record PostgresHeldStore(
 
   @Override
   public List<Discard> discards(List<UUID> ids) throws SQLException {
-    if (!remembersCommands) {
-      return List.of();
-    }
     return database.query(
         "SELECT * FROM " + installation + ".outbox_cdc_discards_of(?::text, ?::text[]::uuid[])",
         row -> new Discard(row.getLong(1), row.getObject(2, UUID.class), row.getString(3)),
@@ -89,9 +80,6 @@ record PostgresHeldStore(
 
   @Override
   public List<Long> retried(long firstSequence, long lastSequence) throws SQLException {
-    if (!remembersCommands) {
-      return List.of();
-    }
     return database.query(
         "SELECT " + installation + ".outbox_cdc_retried(?::text, ?, ?)",
         row -> row.getLong(1),

@@ -99,16 +99,9 @@ final class PostgresProbes implements Probes {
     if (isRoundOpen || !config.wantsProbes()) {
       return;
     }
-    List<String> upgraded = database.installationsWith("outbox_cdc_watch");
     Map<String, List<Sample>> samples = new HashMap<>();
-    for (String installation : database.installations()) {
-      if (upgraded.contains(installation)) {
-        samples.put(installation, sample(installation));
-      } else if (sampledAtLsn == 0) {
-        LOG.warn(
-            "The outboxes of schema {} are not probed, so rows that the slot skips go unnoticed. [Hint: run the outbox migrations, then schema/admin/1_roles.sql]",
-            installation);
-      }
+    for (String installation : database.activeInstallations()) {
+      samples.put(installation, sample(installation));
     }
     samplesByInstallation = samples;
     sampledAtLsn =

@@ -93,7 +93,7 @@ final class PostgresSlotStore implements SlotStore {
 
   @Override
   public boolean precedesRetirement(Position offset) throws SQLException {
-    for (String installation : database.installationsWith("outbox_cdc_precedes_retirement")) {
+    for (String installation : database.activeInstallations()) {
       if (database.one(
           "SELECT %s.outbox_cdc_precedes_retirement(?::text, ?::pg_lsn, ?::timestamptz)"
               .formatted(installation),

@@ -1,9 +1,10 @@
 package org.outboxconnect.connect.internal.cdc.postgres;
 
+import static java.util.Objects.requireNonNull;
+
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -46,10 +47,8 @@ record PostgresSpillStore(CdcConnection database, String slot, String session, S
    * @param session the ID of a {@code Session}, which is one connection to the slot. Only one
    *     session at a time may read the spilled changes, and this call makes the given session that
    *     reader. Null keeps the current reader
-   * @return the object that reads the slot's spilled changes, or empty if the outbox schema is
-   *     older than version V19
    */
-  static Optional<SpillStore> declare(
+  static SpillStore declare(
       CdcConnection database,
       CdcConfig config,
       Findings findings,
@@ -61,29 +60,25 @@ record PostgresSpillStore(CdcConnection database, String slot, String session, S
             ? "the outboxes of several schemas with their own migrations share it"
             : obstacleOf(config, database);
     State chosen = null;
-    for (String installation : database.installationsWith("outbox_cdc_spill_reader")) {
-      if (findings.activeInstallations().contains(installation)) {
-        State state =
-            database.one(
-                "SELECT * FROM %s.outbox_cdc_spill_reader(?::text, nullif(?, '')::uuid, nullif(?::text, ''), ?)"
-                    .formatted(installation),
-                row ->
-                    new State(
-                        installation,
-                        row.getBoolean(1),
-                        row.getLong(2),
-                        Position.endOf(row.getLong(4), row.getLong(5), row.getLong(3))),
-                config.slot(),
-                session == null ? "" : session,
-                obstacle,
-                stored.commitMicros());
-        chosen = chosen == null || state.isOffsetStale() ? state : chosen;
-      }
+    for (String installation : findings.activeInstallations()) {
+      State state =
+          database.one(
+              "SELECT * FROM %s.outbox_cdc_spill_reader(?::text, nullif(?, '')::uuid, nullif(?::text, ''), ?)"
+                  .formatted(installation),
+              row ->
+                  new State(
+                      installation,
+                      row.getBoolean(1),
+                      row.getLong(2),
+                      Position.endOf(row.getLong(4), row.getLong(5), row.getLong(3))),
+              config.slot(),
+              session == null ? "" : session,
+              obstacle,
+              stored.commitMicros());
+      chosen = chosen == null || state.isOffsetStale() ? state : chosen;
     }
-    return Optional.ofNullable(chosen)
-        .map(
-            state ->
-                new PostgresSpillStore(database, config.slot(), String.valueOf(session), state));
+    return new PostgresSpillStore(
+        database, config.slot(), String.valueOf(session), requireNonNull(chosen));
   }
 
   /**

@@ -71,8 +71,7 @@ public final class QuarantinedEvents {
       JsonText.string(json, row.textIfAny(column));
     }
     String event = json.append('}').toString();
-    database.findInstallations();
-    List<String> installations = database.installationsWith("outbox_cdc_keep_quarantined");
+    List<String> installations = DatabaseCheck.of(database, config).activeInstallations();
     for (int i = 0; i < installations.size(); i++) {
       if (database.oneDurably(
           installations.get(i) + ".outbox_cdc_keep_quarantined(?::text, ?::uuid, ?::jsonb, ?)",
@@ -86,7 +85,7 @@ public final class QuarantinedEvents {
       }
     }
     LOG.warn(
-        "The quarantine record of {} omits a column, and this schema cannot store the event. [Hint: run outboxctl install]",
+        "The quarantine record of {} omits a column, and the publication has no outbox whose schema could store the event. [Hint: run outboxctl recover]",
         row);
   }
 

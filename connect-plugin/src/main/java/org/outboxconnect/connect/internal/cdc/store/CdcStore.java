@@ -1,7 +1,6 @@
 package org.outboxconnect.connect.internal.cdc.store;
 
 import java.sql.SQLException;
-import java.util.Optional;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 
 /**
@@ -86,12 +85,11 @@ public interface CdcStore extends AutoCloseable {
   /**
    * Makes the given session the only reader of the spilled changes, and returns access to those
    * changes. The spilled changes are those that {@code outboxctl spill} has moved from the slot to
-   * a table. The result is empty if the outbox schema does not have migration V19 yet.
+   * a table.
    *
    * @param stored the offset that Kafka Connect has stored for the connector
    */
-  Optional<SpillStore> takeSpilled(Findings findings, String session, Position stored)
-      throws SQLException;
+  SpillStore takeSpilled(Findings findings, String session, Position stored) throws SQLException;
 
   /** Starts streaming at the slot's position. */
   ChangeStream stream(Position.Origin origin) throws SQLException;

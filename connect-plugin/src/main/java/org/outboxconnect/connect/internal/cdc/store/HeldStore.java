@@ -105,13 +105,6 @@ public interface HeldStore {
    */
   record Failed(long sequence, long aggregate, String reason, int attempts) {}
 
-  /**
-   * Whether the relay can retry parked events automatically. That needs an outbox schema that
-   * supports {@link #failed} and {@link #parked}. With an older schema, only an operator can retry
-   * an event.
-   */
-  boolean canRetry();
-
   /** Returns all events that were parked because they had caused a task to fail. */
   List<Failed> failed() throws SQLException;
 
@@ -149,14 +142,13 @@ public interface HeldStore {
 
   /**
    * Returns a {@link Discard} for each event with one of these IDs that an operator has discarded
-   * or corrected. The result is empty if the outbox schema is too old to record discards.
+   * or corrected.
    */
   List<Discard> discards(List<UUID> ids) throws SQLException;
 
   /**
    * The sequence numbers in this inclusive range whose events have caused a task to fail, and have
-   * since been released for a retry by an operator. The result is empty if the outbox schema is too
-   * old to record that.
+   * since been released for a retry by an operator.
    */
   List<Long> retried(long firstSequence, long lastSequence) throws SQLException;
 

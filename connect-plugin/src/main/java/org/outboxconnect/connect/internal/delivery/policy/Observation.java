@@ -170,10 +170,7 @@ public sealed interface Observation {
     REPEATED,
     /** The relay retries the event automatically. */
     TEMPORARY,
-    /**
-     * Only an operator retries the event, because the outbox schema is too old for automatic
-     * retries.
-     */
+    /** Nothing retries the event automatically, because the task cannot store it. */
     FINAL
   }
 }

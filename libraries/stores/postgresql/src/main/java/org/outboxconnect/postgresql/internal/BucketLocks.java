@@ -33,9 +33,9 @@ final class BucketLocks {
 
   /**
    * The query that calls an advisory lock function for each given bucket, and returns the buckets
-   * for which the call succeeded. The lock keys are the same as in earlier releases of the
-   * connector, so that relays of different releases exclude each other. The keys are 64-bit hashes,
-   * so an application will not use one of them by chance.
+   * for which the call succeeded. The lock keys must never change, or two relays would not exclude
+   * each other during an upgrade. The keys are 64-bit hashes, so an application will not use one of
+   * them by chance.
    */
   private static final String BUCKETS =
       "SELECT bucket FROM unnest(?::integer[]) AS bucket WHERE %s(hashtextextended(?, bucket))";

@@ -12,10 +12,6 @@ import org.slf4j.LoggerFactory;
 /**
  * Registers the polling relay in {@code outbox_registry}. The outbox's write functions then leave
  * each event in the table, whatever the write mode, so that polling can find it.
- *
- * <p>If the schema has no registry, the outcome depends on where the relay runs. A Kafka Connect
- * connector logs a warning and still relays the outbox, whereas an embedded relay refuses to relay
- * it.
  */
 final class RelayRegistration {
 
@@ -86,8 +82,7 @@ final class RelayRegistration {
 
   /**
    * Returns the explicit topics that the write functions accept. An explicit topic is one that an
-   * event names as its destination, instead of using the topic of its aggregate type. The list is
-   * empty if the schema lacks the function {@code outbox_explicit_topics}.
+   * event names as its destination, instead of using the topic of its aggregate type.
    */
   static List<String> explicitTopics(Connection connection, OutboxTable table) throws SQLException {
     List<String> topics = new ArrayList<>();
@@ -107,17 +102,8 @@ final class RelayRegistration {
     // An embedded relay refuses an outbox that is served by a CDC relay. Setting a single property
     // starts an embedded relay, and that must not be enough to take an outbox away from CDC.
     boolean isEmbedded = store.endpoint.instance() != null;
-    List<String> homes = Jdbc.texts(connection, HOMES, "outbox_polling_register", table.oid());
     List<String> warnings = new ArrayList<>();
-    if (homes.isEmpty()) {
-      warnings.add(
-          "Cannot register the relay of %s, so a leftover slot makes outbox_write bypass it. [Hint: run all outbox migrations, then schema/admin/1_roles.sql]"
-              .formatted(table.name()));
-      if (isEmbedded) {
-        throw new UnusableTableException(new Problem(Problem.TABLE, warnings.get(0)));
-      }
-    }
-    for (String home : homes) {
+    for (String home : currentHomes(connection, table)) {
       if (isEmbedded) {
         refuseCdcOutbox(connection, home, table);
       }
@@ -128,6 +114,35 @@ final class RelayRegistration {
       warnings.addAll(Jdbc.texts(connection, call, table.oid(), store.carriesBytes, topics));
     }
     return warnings;
+  }
+
+  /**
+   * Returns the installations that are recent enough, and throws if there is none. An installation
+   * that is too old causes a transient failure, so that the relay resumes after the upgrade.
+   */
+  private static List<String> currentHomes(Connection connection, OutboxTable table)
+      throws SQLException {
+    List<String> homes = Jdbc.texts(connection, HOMES, "outbox_polling_register", table.oid());
+    if (homes.isEmpty()) {
+      throw new UnusableTableException(
+          new Problem(
+              Problem.TABLE,
+              "Cannot register the relay of %s, because the role finds no function outbox_polling_register that it may call. [Hint: run outboxctl install]"
+                  .formatted(table.name())));
+    }
+    List<String> current = new ArrayList<>();
+    for (String home : homes) {
+      if (!Installations.isOlderThan(connection, home, "outbox", Installations.OLDEST_OUTBOX)) {
+        current.add(home);
+      }
+    }
+    if (current.isEmpty()) {
+      throw new SQLException(
+          "The events of %s wait, because the outbox is older than V%d. [Hint: run outboxctl install]"
+              .formatted(table.name(), Installations.OLDEST_OUTBOX),
+          "55000");
+    }
+    return current;
   }
 
   private static void refuseCdcOutbox(Connection connection, String home, OutboxTable table)

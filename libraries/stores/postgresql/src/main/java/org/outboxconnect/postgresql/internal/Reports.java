@@ -86,7 +86,6 @@ public final class Reports extends PendingErrors {
     try (Connection connection = connections.open()) {
       connection.setNetworkTimeout(Runnable::run, NETWORK_TIMEOUT_MILLIS);
       SESSION.apply(connection);
-      // An older schema lacks outbox_relay_report, so the list is empty and nothing is stored.
       List<String> homes = Jdbc.texts(connection, HOMES, outbox);
       connection.setAutoCommit(false);
       for (Map.Entry<String, Counts> entry : byTable.entrySet()) {

@@ -3,7 +3,6 @@ package org.outboxconnect.connect.internal.delivery;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.outboxconnect.relay.internal.engine.Ticker;
@@ -27,25 +26,21 @@ public final class SimulatedConnector {
 
   private final Ticker ticker;
   private final Runnable reconfigure;
-  private final BooleanSupplier isTaskAbsent;
   private final List<Message> messages = new ArrayList<>();
   private StandingRestart restart;
   private Message lastRequest;
   private boolean isListening = true;
   private int lostMessages;
 
-  public SimulatedConnector(Ticker ticker, Runnable reconfigure, BooleanSupplier isTaskAbsent) {
+  public SimulatedConnector(Ticker ticker, Runnable reconfigure) {
     this.ticker = ticker;
     this.reconfigure = reconfigure;
-    this.isTaskAbsent = isTaskAbsent;
     replace();
   }
 
   /** Another worker takes over, and knows nothing of earlier requests. */
   public void replace() {
-    restart =
-        new StandingRestart(
-            "outbox", ticker, reconfigure, tasks -> Optional.of(isTaskAbsent.getAsBoolean()));
+    restart = new StandingRestart("outbox", ticker, reconfigure);
   }
 
   public Map<String, String> taskSettings() {
@@ -65,7 +60,7 @@ public final class SimulatedConnector {
 
   /** A task asks for a restart. */
   public void request(String text) {
-    RestartRequest request = RestartRequest.parse(text).standing();
+    RestartRequest request = RestartRequest.parse(text);
     messages.remove(lastRequest);
     lastRequest = new Message(Resending.ofRequest(ticker), () -> restart.take(request));
     messages.add(lastRequest);

@@ -1,5 +1,9 @@
 package org.outboxconnect.contract.internal.postgresql;
 
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.outboxconnect.contract.internal.Queries;
+
 /**
  * Helps to find an <i>installation</i>, which is a schema in which the outbox migrations ran. An
  * installation has to be distinguished from a schema in which a user's own objects have the same
@@ -27,7 +31,32 @@ public final class Installations {
   public static final String CONTAIN_FUNCTION =
       "pronamespace IN (SELECT pronamespace FROM pg_catalog.pg_proc WHERE proname = 'outbox_create_table' AND proargnames = '{original, schema_name, table_name}')";
 
+  /** The oldest outbox migration on which the programs of this release work. */
+  public static final int OLDEST_OUTBOX = 32;
+
+  /**
+   * Returns a row if a schema states at least the given version. The query reads the source of the
+   * function that states it, because calling the function would need privileges.
+   */
+  private static final String HAS_VERSION =
+      """
+      SELECT FROM pg_catalog.pg_proc WHERE pronamespace = pg_catalog.to_regnamespace(?) AND proname = ?::name AND pronargs = 0
+        AND substring(prosrc FROM 'SELECT ([0-9]{1,9}) -- of Outbox Connect')::integer >= ?
+      """;
+
   private Installations() {}
+
+  /**
+   * Whether an installation lacks the migration with this version. The check needs no privileges.
+   *
+   * @param schema the installation's schema, quoted for SQL
+   * @param part {@code outbox} or {@code inbox}
+   */
+  public static boolean isOlderThan(Connection connection, String schema, String part, int version)
+      throws SQLException {
+    String function = part + "_installed_version";
+    return Queries.query(connection, HAS_VERSION, row -> true, schema, function, version).isEmpty();
+  }
 
   /**
    * Returns a phrase that tells the reader of an error message how to look up one of the
