@@ -8,6 +8,7 @@ import java.util.Map;
 import org.outboxconnect.diagnosis.internal.sample.Archiver;
 import org.outboxconnect.diagnosis.internal.sample.Checkpoint;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
+import org.outboxconnect.diagnosis.internal.sample.Discovery;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
 import org.outboxconnect.diagnosis.internal.sample.OpenTransactions;
 import org.outboxconnect.diagnosis.internal.sample.OpenTransactions.Oldest;
@@ -147,7 +148,8 @@ public final class Look {
         present ? List.of(slot()) : List.of(),
         surroundings(),
         List.of(outbox()),
-        connector == null ? Map.of() : Map.of(SLOT, connector));
+        connector == null ? Map.of() : Map.of(SLOT, connector),
+        Discovery.NONE);
   }
 
   public SlotSample slot() {

@@ -8,6 +8,7 @@ import java.util.function.Predicate;
 import org.outboxconnect.diagnosis.internal.forecast.Limits;
 import org.outboxconnect.diagnosis.internal.history.ServerHistory;
 import org.outboxconnect.diagnosis.internal.rules.Assessor;
+import org.outboxconnect.diagnosis.internal.rules.Commands;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
@@ -33,7 +34,9 @@ public final class Scene {
   }
 
   public Scene(Set<String> expected) {
-    assessor = new Assessor(new Expectations(expected), Limits.UNKNOWN, Thresholds.DEFAULTS);
+    assessor =
+        new Assessor(
+            new Expectations(expected), Limits.UNKNOWN, Thresholds.DEFAULTS, Commands.UNKNOWN);
   }
 
   /** Twenty minutes of a healthy slot. */

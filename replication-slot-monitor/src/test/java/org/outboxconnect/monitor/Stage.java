@@ -16,6 +16,7 @@ import org.outboxconnect.diagnosis.internal.forecast.Limits;
 import org.outboxconnect.diagnosis.internal.history.ServerHistory;
 import org.outboxconnect.diagnosis.internal.observe.ServerPoller;
 import org.outboxconnect.diagnosis.internal.rules.Assessor;
+import org.outboxconnect.diagnosis.internal.rules.Commands;
 import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
@@ -62,7 +63,8 @@ public final class Stage implements AutoCloseable {
     this.server = server;
     this.poller = poller(server);
     this.assessor =
-        new Assessor(new Expectations(plan.expected()), plan.limits(), plan.thresholds());
+        new Assessor(
+            new Expectations(plan.expected()), plan.limits(), plan.thresholds(), Commands.UNKNOWN);
   }
 
   private ServerPoller poller(PostgresServer server) {

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.outboxconnect.diagnosis.internal.sample.Archiver;
 import org.outboxconnect.diagnosis.internal.sample.Checkpoint;
+import org.outboxconnect.diagnosis.internal.sample.Discovery;
 import org.outboxconnect.diagnosis.internal.sample.OpenTransactions;
 import org.outboxconnect.diagnosis.internal.sample.OpenTransactions.Oldest;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
@@ -40,7 +41,8 @@ final class Stretch {
         sample.slots().stream().map(this::slot).toList(),
         surroundings(sample.around()),
         sample.outboxes(),
-        sample.connectors());
+        sample.connectors(),
+        Discovery.NONE);
   }
 
   private SlotSample slot(SlotSample slot) {

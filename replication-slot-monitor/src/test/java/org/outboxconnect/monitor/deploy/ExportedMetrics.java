@@ -18,6 +18,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
+import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.monitor.internal.alert.Alerts;
 import org.outboxconnect.monitor.internal.config.WebhookConfig;
 import org.outboxconnect.monitor.internal.config.WebhookConfig.Format;
@@ -52,8 +53,18 @@ final class ExportedMetrics {
     PrometheusRegistry registry = new PrometheusRegistry();
     WebhookConfig webhook =
         new WebhookConfig(
-            "any", () -> URI.create("http://none"), Format.JSON, Severity.INFO, Duration.ZERO);
-    try (Alerts alerts = new Alerts(List.of(webhook), InstantSource.system());
+            "any",
+            () -> URI.create("http://none"),
+            Format.JSON,
+            Severity.INFO,
+            Duration.ZERO,
+            WebhookConfig.HeadroomMode.ALWAYS);
+    try (Alerts alerts =
+            new Alerts(
+                List.of(webhook),
+                InstantSource.system(),
+                URI.create("http://monitor"),
+                Thresholds.DEFAULTS);
         ByteArrayOutputStream text = new ByteArrayOutputStream()) {
       alerts.registerIn(registry);
       PrometheusTextFormatWriter.create().write(text, registry.scrape());

@@ -3,6 +3,7 @@ package org.outboxconnect.monitor.replay;
 import java.sql.Connection;
 import java.util.List;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
+import org.outboxconnect.diagnosis.internal.sample.ConnectSamples;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
 import org.outboxconnect.monitor.Consumer.Manner;
 import org.outboxconnect.monitor.Sql;
@@ -153,7 +154,7 @@ final class HealthyOperation {
   }
 
   private static ConnectSample connector(Lsn committed) {
-    return new ConnectSample(
+    return ConnectSamples.of(
         "outbox",
         "RUNNING",
         List.of(new ConnectSample.Task(0, "RUNNING", "worker:8083")),

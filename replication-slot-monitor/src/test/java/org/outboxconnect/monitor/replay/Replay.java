@@ -9,6 +9,7 @@ import java.util.TreeSet;
 import org.outboxconnect.diagnosis.internal.forecast.Limits;
 import org.outboxconnect.diagnosis.internal.history.ServerHistory;
 import org.outboxconnect.diagnosis.internal.rules.Assessor;
+import org.outboxconnect.diagnosis.internal.rules.Commands;
 import org.outboxconnect.diagnosis.internal.rules.Judgement;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
@@ -25,7 +26,8 @@ final class Replay {
   /** All that is more than "all is well", by scene, as "verdict severity: cause". */
   static Map<String, Set<String>> words(Thresholds thresholds) {
     Assessor assessor =
-        new Assessor(new Expectations(Set.of(Look.SLOT)), Limits.UNKNOWN, thresholds);
+        new Assessor(
+            new Expectations(Set.of(Look.SLOT)), Limits.UNKNOWN, thresholds, Commands.UNKNOWN);
     ServerHistory history = new ServerHistory();
     Map<String, Set<String>> words = new LinkedHashMap<>();
     for (Recording.Take take : RECORDING) {

@@ -5,6 +5,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.TestInfo;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample.Task;
+import org.outboxconnect.diagnosis.internal.sample.ConnectSamples;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
 import org.outboxconnect.monitor.Stage;
 import org.outboxconnect.monitor.StagePlan;
@@ -43,7 +44,7 @@ abstract class CatalogueServer extends StagedServer {
 
   /** What Kafka Connect says of a connector with one task. */
   static ConnectSample connector(String task, Lsn committed) {
-    return new ConnectSample(
+    return ConnectSamples.of(
         "outbox", "RUNNING", List.of(new Task(0, task, "worker:8083")), committed);
   }
 }

@@ -200,17 +200,6 @@ public interface StoreSession extends AutoCloseable {
       List<String> suspendedTypes,
       Predicate<Event> isSuspended) {
 
-    /** Creates a query that does not exclude any events because of an unavailable partition. */
-    public Query(
-        Set<Integer> buckets,
-        List<Event> retries,
-        int limit,
-        List<Event> known,
-        Map<String, Long> waiting,
-        List<String> suspendedTypes) {
-      this(buckets, retries, limit, known, waiting, suspendedTypes, event -> false);
-    }
-
     /** Whether the event has to wait for an earlier event, a topic or a partition. */
     public boolean holdsBack(Event event) {
       return (event.aggregateType() != null && suspendedTypes.contains(event.aggregateType()))

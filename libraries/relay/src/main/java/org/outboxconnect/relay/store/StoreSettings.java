@@ -28,25 +28,4 @@ public record StoreSettings(
     boolean readsCreatedAt,
     long maxBatchBytes,
     long maxEventBytes,
-    List<String> explicitTopics) {
-  /** Creates settings without explicit topics. */
-  public StoreSettings(
-      String table,
-      Duration sessionTimeout,
-      boolean listens,
-      boolean readsCreatedAt,
-      long maxBatchBytes,
-      long maxEventBytes) {
-    this(table, sessionTimeout, listens, readsCreatedAt, maxBatchBytes, maxEventBytes, List.of());
-  }
-
-  /** Creates settings that load events of any size, without explicit topics. */
-  public StoreSettings(
-      String table,
-      Duration sessionTimeout,
-      boolean listens,
-      boolean readsCreatedAt,
-      long maxBatchBytes) {
-    this(table, sessionTimeout, listens, readsCreatedAt, maxBatchBytes, Long.MAX_VALUE);
-  }
-}
+    List<String> explicitTopics) {}

@@ -30,21 +30,6 @@ public final class Alerts implements AutoCloseable {
   private final HeadroomAlerts headroom;
 
   /**
-   * Creates an instance that uses the default thresholds for warning that a slot is running out of
-   * room for WAL. No thread starts until there is a message to send.
-   */
-  public Alerts(List<WebhookConfig> webhooks, InstantSource clock) {
-    this(webhooks, clock, BACKOFF, null, Thresholds.DEFAULTS);
-  }
-
-  /**
-   * Creates an instance whose alerts link to the runbooks that the monitor serves at the given URL.
-   */
-  public Alerts(List<WebhookConfig> webhooks, InstantSource clock, URI monitor) {
-    this(webhooks, clock, monitor, Thresholds.DEFAULTS);
-  }
-
-  /**
    * Creates an instance whose alerts link to the monitor's runbooks. It uses the given thresholds
    * for the {@link HeadroomAlerts}, which warn that a slot is running out of room for WAL.
    */

@@ -34,18 +34,6 @@ public record ConnectClusterConfig(
   }
 
   /**
-   * Creates settings with which the monitor watches only the listed connectors, without discovery.
-   */
-  public ConnectClusterConfig(
-      String name,
-      List<URI> urls,
-      @Nullable Login login,
-      List<Connector> connectors,
-      @Nullable Restart restart) {
-    this(name, urls, login, connectors, restart, List.of());
-  }
-
-  /**
    * The credentials for the workers' REST interface.
    *
    * @param user the user name

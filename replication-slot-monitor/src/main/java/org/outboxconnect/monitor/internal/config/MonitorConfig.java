@@ -35,26 +35,6 @@ public record MonitorConfig(
     List<WebhookConfig> webhooks,
     URI externalUrl) {
 
-  /** Derives the external URL from {@code listen}. */
-  public MonitorConfig(
-      Listen listen,
-      Duration pollInterval,
-      @Nullable Path historyDirectory,
-      Thresholds thresholds,
-      List<ServerConfig> servers,
-      List<ConnectClusterConfig> connectClusters,
-      List<WebhookConfig> webhooks) {
-    this(
-        listen,
-        pollInterval,
-        historyDirectory,
-        thresholds,
-        servers,
-        connectClusters,
-        webhooks,
-        listen.url());
-  }
-
   /** Copies the lists. */
   public MonitorConfig {
     servers = List.copyOf(servers);

@@ -26,12 +26,6 @@ public record WebhookConfig(
     Duration repeatInterval,
     HeadroomMode headroomAlerts) {
 
-  /** Creates a webhook that receives the headroom alerts. */
-  public WebhookConfig(
-      String name, Supplier<URI> url, Format format, Severity minimum, Duration repeatInterval) {
-    this(name, url, format, minimum, repeatInterval, HeadroomMode.ALWAYS);
-  }
-
   /**
    * Decides whether a webhook receives the headroom alerts. The Prometheus alerting rules raise the
    * same alerts from the monitor's metrics.

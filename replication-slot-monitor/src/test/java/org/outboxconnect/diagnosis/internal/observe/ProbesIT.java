@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.diagnosis.internal.forecast.Limits;
 import org.outboxconnect.diagnosis.internal.history.ServerHistory;
 import org.outboxconnect.diagnosis.internal.rules.Assessor;
+import org.outboxconnect.diagnosis.internal.rules.Commands;
 import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
@@ -176,7 +177,8 @@ class ProbesIT {
               Duration.ofSeconds(15),
               List.of(status("orders", one), status("billing", other)),
               List.of(),
-              List.of());
+              List.of(),
+              Thresholds.DEFAULTS);
 
       assertThat(status.slots()).singleElement().returns("orders", SlotStatus::server);
       assertThat(other.outboxes().get(0).statistics().whyUnknown())
@@ -188,9 +190,10 @@ class ProbesIT {
     ServerHistory history = new ServerHistory();
     history.add(sample);
     List<SlotAssessment> slots =
-        new Assessor(new Expectations(Set.of()), Limits.UNKNOWN, Thresholds.DEFAULTS)
+        new Assessor(
+                new Expectations(Set.of()), Limits.UNKNOWN, Thresholds.DEFAULTS, Commands.UNKNOWN)
             .assess(sample, history);
-    Look look = new Look(sample, slots, Map.of(), List.of(), 0, Duration.ZERO);
+    Look look = new Look(sample, slots, Map.of(), List.of(), 0, Duration.ZERO, Commands.UNKNOWN);
     return new ServerStatus(name, look, null, sample.takenAt(), 1, 0, List.of());
   }
 

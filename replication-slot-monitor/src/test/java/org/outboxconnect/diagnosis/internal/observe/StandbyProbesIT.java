@@ -10,6 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.diagnosis.internal.forecast.Limits;
 import org.outboxconnect.diagnosis.internal.history.ServerHistory;
 import org.outboxconnect.diagnosis.internal.rules.Assessor;
+import org.outboxconnect.diagnosis.internal.rules.Commands;
 import org.outboxconnect.diagnosis.internal.rules.Judgement;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
@@ -111,7 +112,8 @@ class StandbyProbesIT {
   private static Judgement judgement(ServerSample sample, String slot, Thresholds thresholds) {
     ServerHistory history = new ServerHistory();
     history.add(sample);
-    return new Assessor(new Expectations(Set.of(slot)), Limits.UNKNOWN, thresholds)
+    return new Assessor(
+            new Expectations(Set.of(slot)), Limits.UNKNOWN, thresholds, Commands.UNKNOWN)
         .assess(sample, history).stream()
             .filter(found -> found.slot().equals(slot))
             .map(SlotAssessment::judgement)

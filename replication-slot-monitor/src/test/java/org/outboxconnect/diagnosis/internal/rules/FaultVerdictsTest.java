@@ -14,6 +14,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.diagnosis.internal.forecast.Limits;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
+import org.outboxconnect.diagnosis.internal.sample.ConnectSamples;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
 import org.outboxconnect.diagnosis.internal.sample.Publication;
 import org.outboxconnect.diagnosis.internal.sample.SlotSample;
@@ -183,7 +184,7 @@ class FaultVerdictsTest {
   }
 
   private static ConnectSample connector(String task, Lsn committed) {
-    return new ConnectSample(
+    return ConnectSamples.of(
         "outbox", "RUNNING", List.of(new ConnectSample.Task(0, task, "worker:8083")), committed);
   }
 

@@ -17,6 +17,7 @@ import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
+import org.outboxconnect.diagnosis.internal.status.OutboxStatuses;
 import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
 import org.outboxconnect.monitor.Scene;
@@ -41,7 +42,7 @@ class OutboxRulesTest {
             WaitingRows.NONE,
             status(relay, delay, heartbeat, null));
 
-    assertThat(Lateness.of(outbox, Duration.ofSeconds(delay), Thresholds.DEFAULTS).severity())
+    assertThat(OutboxStatuses.of(outbox, Duration.ofSeconds(delay)).lateness().severity())
         .isEqualTo(severity);
   }
 
@@ -105,7 +106,7 @@ class OutboxRulesTest {
   void should_find_the_setting_that_skips_an_outbox(String key, String value, boolean skips) {
     OutboxSample outbox = outbox(OutboxMode.CDC, WaitingRows.NONE, status("unknown", 1, 1L, null));
 
-    assertThat(new Capture(Map.of(key, value)).excluding(outbox))
+    assertThat(new Capture(Map.of(key, value), false).excluding(outbox))
         .isEqualTo(Optional.ofNullable(skips ? key + "=" + value : null));
   }
 
@@ -114,10 +115,24 @@ class OutboxRulesTest {
     OutboxSample outbox = outbox(OutboxMode.CDC, WaitingRows.NONE, status("cdc", 61, 61L, null));
     ConnectSample connector =
         new ConnectSample(
-            "shop/orders 1", "PAUSED", List.of(), null, Set.of(), null, "http://worker:8083", "");
+            "shop/orders 1",
+            "PAUSED",
+            List.of(),
+            null,
+            Set.of(),
+            null,
+            "http://worker:8083",
+            "",
+            null);
 
     Lateness late =
-        new OutboxRules(outbox, Duration.ofSeconds(61), List.of(), Thresholds.DEFAULTS, connector)
+        new OutboxRules(
+                outbox,
+                Duration.ofSeconds(61),
+                List.of(),
+                Thresholds.DEFAULTS,
+                connector,
+                Commands.UNKNOWN.of(connector))
             .summary();
 
     assertThat(String.join(" ", late.actions()))
@@ -154,11 +169,14 @@ class OutboxRulesTest {
             code == null ? null : "Events are held.",
             null,
             code,
-            List.of());
+            List.of(),
+            "",
+            null);
     OutboxSample outbox = outbox(OutboxMode.TRANSIENT, new WaitingRows(1, age), status);
 
     List<Diagnosis> found =
-        new OutboxRules(outbox, age, List.of(), Thresholds.DEFAULTS).diagnoses();
+        new OutboxRules(outbox, age, List.of(), Thresholds.DEFAULTS, null, Commands.UNKNOWN)
+            .diagnoses();
 
     assertThat(found)
         .extracting(Diagnosis::kind)
@@ -175,7 +193,9 @@ class OutboxRulesTest {
     OutboxSample outbox =
         outbox(OutboxMode.TRANSIENT, new WaitingRows(1, age), status(relay, 1, 1L, null));
 
-    assertThat(new OutboxRules(outbox, age, List.of(), Thresholds.DEFAULTS).diagnoses())
+    assertThat(
+            new OutboxRules(outbox, age, List.of(), Thresholds.DEFAULTS, null, Commands.UNKNOWN)
+                .diagnoses())
         .filteredOn(found -> found.kind() == FindingKind.FALLBACK_ROWS)
         .flatMap(Diagnosis::actions)
         .anyMatch(action -> action.startsWith("To deliver them, " + advice));
@@ -206,7 +226,9 @@ class OutboxRulesTest {
             "rows_missed");
     OutboxSample outbox = outbox(OutboxMode.CDC, WaitingRows.NONE, status);
 
-    assertThat(new OutboxRules(outbox, age, List.of(), Thresholds.DEFAULTS).diagnoses())
+    assertThat(
+            new OutboxRules(outbox, age, List.of(), Thresholds.DEFAULTS, null, Commands.UNKNOWN)
+                .diagnoses())
         .extracting(Diagnosis::cause)
         .satisfiesExactlyInAnyOrder(
             cause -> assertThat(cause).contains("about 30000 events stayed"),
@@ -223,7 +245,8 @@ class OutboxRulesTest {
 
   private static List<FindingKind> kinds(
       OutboxSample outbox, Duration estimate, SlotAssessment... slots) {
-    return new OutboxRules(outbox, estimate, List.of(slots), Thresholds.DEFAULTS)
+    return new OutboxRules(
+            outbox, estimate, List.of(slots), Thresholds.DEFAULTS, null, Commands.UNKNOWN)
         .diagnoses().stream().map(Diagnosis::kind).toList();
   }
 
@@ -243,6 +266,10 @@ class OutboxRulesTest {
         new RelayStatus.Errors(1, "timeout", errorAge),
         0,
         null,
+        null,
+        null,
+        List.of(),
+        "",
         null);
   }
 

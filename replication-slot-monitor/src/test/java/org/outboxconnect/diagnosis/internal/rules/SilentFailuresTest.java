@@ -108,6 +108,9 @@ class SilentFailuresTest {
         List.of(new ConnectSample.Task(0, "RUNNING", "worker:8083")),
         new Lsn(offset),
         Set.of(),
-        new Capture(settings));
+        new Capture(settings, false),
+        null,
+        null,
+        null);
   }
 }

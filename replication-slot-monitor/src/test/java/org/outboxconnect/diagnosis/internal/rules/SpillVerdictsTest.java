@@ -7,7 +7,7 @@ import static org.outboxconnect.monitor.Scene.says;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
+import org.outboxconnect.diagnosis.internal.sample.ConnectSamples;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
 import org.outboxconnect.diagnosis.internal.sample.RelayStatus;
 import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
@@ -47,7 +47,7 @@ class SpillVerdictsTest {
   @Test
   void should_report_a_slot_ahead_of_connect_only_when_something_else_has_moved_it() {
     scene.look.connector =
-        new ConnectSample("outbox", "PAUSED", List.of(), new Lsn(scene.look.confirmed));
+        ConnectSamples.of("outbox", "PAUSED", List.of(), new Lsn(scene.look.confirmed));
 
     scene.look.relay = late("cdc", null);
     assertThat(scene.run(LONG, look -> look.write(MB).consume()).judgement(Verdict.GAP)).isEmpty();
@@ -57,7 +57,7 @@ class SpillVerdictsTest {
 
   @Test
   void should_advise_resuming_instead_of_more_cpu_when_the_connector_is_paused() {
-    scene.look.connector = new ConnectSample("outbox", "PAUSED", List.of(), null);
+    scene.look.connector = ConnectSamples.of("outbox", "PAUSED", List.of(), null);
     scene.look.relay = late("cdc", null);
 
     assertThat(
@@ -85,6 +85,10 @@ class SpillVerdictsTest {
         new RelayStatus.Errors(0, "", null),
         0,
         null,
-        possibleGap);
+        possibleGap,
+        null,
+        List.of(),
+        "",
+        null);
   }
 }

@@ -17,6 +17,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.diagnosis.internal.sample.Archiver;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
+import org.outboxconnect.diagnosis.internal.sample.ConnectSamples;
 import org.outboxconnect.diagnosis.internal.sample.Settings;
 import org.outboxconnect.monitor.Look;
 import org.outboxconnect.monitor.Scene;
@@ -237,7 +238,8 @@ class SurroundingsVerdictsTest {
     Consumer<Look> failing =
         WELL.andThen(
             look ->
-                look.archiver = new Archiver(5, 9, Duration.ofHours(1), Duration.ofSeconds(10)));
+                look.archiver =
+                    new Archiver(5, 9, Duration.ofHours(1), Duration.ofSeconds(10), null));
     assertThat(scene.until(says(Verdict.UNKNOWN, WARNING), failing))
         .isEqualTo(Duration.ofMinutes(15).plus(STEP));
     assertThat(scene.next(failing).judgement().cause()).contains("archiver");
@@ -246,7 +248,7 @@ class SurroundingsVerdictsTest {
                 WELL.andThen(
                     look ->
                         look.archiver =
-                            new Archiver(6, 9, Duration.ofSeconds(1), Duration.ofHours(1)))))
+                            new Archiver(6, 9, Duration.ofSeconds(1), Duration.ofHours(1), null))))
         .matches(says(Verdict.HEALTHY, OK));
   }
 
@@ -263,7 +265,7 @@ class SurroundingsVerdictsTest {
   }
 
   private static ConnectSample connector(String task) {
-    return new ConnectSample(
+    return ConnectSamples.of(
         "outbox", "RUNNING", List.of(new ConnectSample.Task(0, task, "w:8083")), null);
   }
 }

@@ -19,6 +19,7 @@ import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.Verdict;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
+import org.outboxconnect.diagnosis.internal.sample.ConnectSamples;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.monitor.internal.page.StatusPage;
 
@@ -35,10 +36,10 @@ class FindingsTest {
   })
   void should_judge_a_connector_without_a_slot(String state, String task, FindingKind kind) {
     ConnectSample sample =
-        new ConnectSample(
+        ConnectSamples.of(
             "poller", state, List.of(new ConnectSample.Task(0, task, "worker:8083")), null);
     ConnectorStatus connector =
-        new ConnectorStatus("main", "poller", "orders-db", null, Reading.known(sample), 0);
+        new ConnectorStatus("main", "poller", "orders-db", null, Reading.known(sample), 0, null);
 
     assertThat(Statuses.with(Statuses.calm(), List.of(connector), List.of()).findings())
         .extracting(Finding::kind)
@@ -68,7 +69,13 @@ class FindingsTest {
                     .outbox("o", "a", Duration.ofMinutes(9), 5)),
             List.of(
                 new ConnectorStatus(
-                    "main", "billing", "orders-db", "a", Reading.known(billing("STOPPED", "")), 0)),
+                    "main",
+                    "billing",
+                    "orders-db",
+                    "a",
+                    Reading.known(billing("STOPPED", "")),
+                    0,
+                    null)),
             List.of());
 
     assertThat(Incident.of(status))
@@ -92,7 +99,13 @@ class FindingsTest {
             Statuses.of(aServer("orders-db").with(slot, aSlot("b").missing())),
             List.of(
                 new ConnectorStatus(
-                    "main", "billing", "orders-db", "a", Reading.known(billing("STOPPED", "")), 0)),
+                    "main",
+                    "billing",
+                    "orders-db",
+                    "a",
+                    Reading.known(billing("STOPPED", "")),
+                    0,
+                    null)),
             List.of());
 
     assertThat(Incident.of(status))
@@ -108,7 +121,7 @@ class FindingsTest {
     ConnectorStatus absent =
         new ConnectorStatus("main", "poller", "orders-db", null, failed, 0, "http://worker:8083");
     ConnectorStatus unreadable =
-        new ConnectorStatus("spare", "other", "orders-db", null, failed, 0);
+        new ConnectorStatus("spare", "other", "orders-db", null, failed, 0, null);
 
     assertThat(Statuses.with(polled, List.of(absent), List.of()).findings())
         .extracting(Finding::kind)
@@ -133,6 +146,6 @@ class FindingsTest {
 
   private static ConnectSample billing(String state, String failure) {
     return new ConnectSample(
-        "billing", state, List.of(), null, Set.of(), null, "http://worker:8083", failure);
+        "billing", state, List.of(), null, Set.of(), null, "http://worker:8083", failure, null);
   }
 }

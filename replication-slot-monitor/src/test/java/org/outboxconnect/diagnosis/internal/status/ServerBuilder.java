@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.outboxconnect.diagnosis.internal.history.SlotPoint;
-import org.outboxconnect.diagnosis.internal.rules.Lateness;
+import org.outboxconnect.diagnosis.internal.rules.Commands;
 import org.outboxconnect.diagnosis.internal.rules.OutboxRules;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.sample.Archiver;
@@ -123,10 +123,10 @@ public final class ServerBuilder {
             new OutboxWatch("public", table, mode, slot, "outbox"),
             Reading.known(new Publication("outbox", true, true, true)),
             Reading.known(new OutboxStatistics(120_000, 300, 4_000_000, 3_880_000)),
-            waiting);
+            waiting,
+            null);
     Duration oldest = waiting.value().map(WaitingRows::oldest).orElse(null);
-    outboxes.add(
-        new OutboxStatus(sample, oldest, Lateness.of(sample, oldest, Thresholds.DEFAULTS)));
+    outboxes.add(OutboxStatuses.of(sample, oldest));
     return this;
   }
 
@@ -148,6 +148,10 @@ public final class ServerBuilder {
             new RelayStatus.Errors(3, "RecordTooLargeException", Duration.ofMinutes(9)),
             0,
             null,
+            null,
+            null,
+            List.of(),
+            "",
             null);
     OutboxSample sample =
         new OutboxSample(
@@ -156,7 +160,8 @@ public final class ServerBuilder {
             Reading.known(new OutboxStatistics(900, 0, 900, 0)),
             Reading.known(new WaitingRows(1, age)),
             status);
-    OutboxRules rules = new OutboxRules(sample, age, List.of(), Thresholds.DEFAULTS);
+    OutboxRules rules =
+        new OutboxRules(sample, age, List.of(), Thresholds.DEFAULTS, null, Commands.UNKNOWN);
     outboxes.add(new OutboxStatus(sample, age, rules.summary(), rules.diagnoses()));
     return this;
   }
@@ -197,7 +202,8 @@ public final class ServerBuilder {
         trends,
         outboxes,
         7 * SlotBuilder.GIB,
-        Duration.ofMillis(9));
+        Duration.ofMillis(9),
+        Commands.UNKNOWN);
   }
 
   private ServerSample sample() {
@@ -224,7 +230,7 @@ public final class ServerBuilder {
             : writers(),
         Reading.known(new OpenTransactions(0, null)),
         Reading.known(statistics),
-        Reading.known(new Archiver(100, 0, Duration.ofMinutes(1), null)),
+        Reading.known(new Archiver(100, 0, Duration.ofMinutes(1), null, null)),
         plainRole
             ? Reading.unknown(Reason.MISSING_PRIVILEGE, "grant pg_monitor")
             : Reading.known(new WalDirectory(320, 5 * SlotBuilder.GIB)));

@@ -11,6 +11,7 @@ import org.outboxconnect.diagnosis.internal.forecast.Limit;
 import org.outboxconnect.diagnosis.internal.history.SlotPoint;
 import org.outboxconnect.diagnosis.internal.rules.Absence;
 import org.outboxconnect.diagnosis.internal.rules.Judgement;
+import org.outboxconnect.diagnosis.internal.rules.Judgements;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
 import org.outboxconnect.diagnosis.internal.rules.Verdict;
@@ -60,7 +61,7 @@ public final class SlotBuilder {
   /** The first thing said counts; with three actions from a warning on. */
   public SlotBuilder saying(Verdict verdict, Severity severity, String cause, String... actions) {
     judgements.add(
-        new Judgement(
+        Judgements.of(
             verdict,
             severity,
             List.of(
@@ -167,7 +168,7 @@ public final class SlotBuilder {
     List<Judgement> said =
         judgements.isEmpty()
             ? List.of(
-                new Judgement(
+                Judgements.of(
                     Verdict.HEALTHY,
                     Severity.OK,
                     List.of(),
@@ -219,7 +220,7 @@ public final class SlotBuilder {
   }
 
   SlotStatistics statistics() {
-    return new SlotStatistics(0, 5 * MIB, 0, 1_000, 0);
+    return new SlotStatistics(0, 5 * MIB, 0, 1_000, 0, null);
   }
 
   boolean isPresent() {

@@ -11,8 +11,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
+import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.rules.Verdict;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
+import org.outboxconnect.diagnosis.internal.sample.ConnectSamples;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
 
@@ -29,13 +31,19 @@ public final class Statuses {
         INTERVAL,
         Arrays.stream(servers).map(ServerBuilder::build).toList(),
         List.of(),
-        List.of());
+        List.of(),
+        Thresholds.DEFAULTS);
   }
 
   public static MonitorStatus with(
       MonitorStatus status, List<ConnectorStatus> connectors, List<CanaryStatus> canaries) {
     return new MonitorStatus(
-        status.at(), status.pollInterval(), status.servers(), connectors, canaries);
+        status.at(),
+        status.pollInterval(),
+        status.servers(),
+        connectors,
+        canaries,
+        Thresholds.DEFAULTS);
   }
 
   public static ConnectorStatus connector(String name, String... taskStates) {
@@ -48,8 +56,9 @@ public final class Statuses {
         name,
         "orders-db",
         "orders_outbox",
-        Reading.known(new ConnectSample(name, "RUNNING", tasks, new Lsn(4711))),
-        2);
+        Reading.known(ConnectSamples.of(name, "RUNNING", tasks, new Lsn(4711))),
+        2,
+        null);
   }
 
   public static ConnectorStatus unreachableConnector(String name) {
@@ -59,7 +68,8 @@ public final class Statuses {
         "orders-db",
         "orders_outbox",
         Reading.unknown(Reading.Reason.FAILED, "No worker of [events] answered"),
-        0);
+        0,
+        null);
   }
 
   public static CanaryStatus canary(String slot, Duration confirmedAfter) {

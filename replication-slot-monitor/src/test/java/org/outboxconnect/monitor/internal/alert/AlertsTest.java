@@ -309,7 +309,13 @@ class AlertsTest {
   }
 
   private static WebhookConfig webhook(String name, Supplier<URI> address, Format format) {
-    return new WebhookConfig(name, address, format, Severity.WARNING, Duration.ofHours(4));
+    return new WebhookConfig(
+        name,
+        address,
+        format,
+        Severity.WARNING,
+        Duration.ofHours(4),
+        WebhookConfig.HeadroomMode.ALWAYS);
   }
 
   private void awaitMetric(String line) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.io.IOException;
+import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -11,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
+import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.sample.WalStatus;
 import org.outboxconnect.diagnosis.internal.status.MonitorStatus;
 import org.outboxconnect.diagnosis.internal.status.ServerBuilder;
@@ -95,7 +97,8 @@ class HeadroomAlertsTest {
             Severity.WARNING,
             Duration.ofHours(4),
             mode);
-    Alerts alerts = new Alerts(List.of(webhook), () -> now);
+    Alerts alerts =
+        new Alerts(List.of(webhook), () -> now, URI.create("http://monitor"), Thresholds.DEFAULTS);
     alerts.registerIn(registry);
     return alerts;
   }
@@ -116,7 +119,8 @@ class HeadroomAlertsTest {
             .seenAgo(Duration.between(now, ServerBuilder.NOW))
             .build();
     ServerStatus server = new ServerStatus("main", seen.look(), null, now, ++polls, 0, List.of());
-    return new MonitorStatus(now, Duration.ofMinutes(1), List.of(server), List.of(), List.of());
+    return new MonitorStatus(
+        now, Duration.ofMinutes(1), List.of(server), List.of(), List.of(), Thresholds.DEFAULTS);
   }
 
   private static String at(int minute) {

@@ -8,10 +8,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.outboxconnect.diagnosis.internal.rules.Absence;
+import org.outboxconnect.diagnosis.internal.rules.Commands;
 import org.outboxconnect.diagnosis.internal.rules.Diagnosis;
 import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.diagnosis.internal.rules.Judgement;
-import org.outboxconnect.diagnosis.internal.rules.Lateness;
+import org.outboxconnect.diagnosis.internal.rules.Judgements;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
@@ -23,6 +24,7 @@ import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
 import org.outboxconnect.diagnosis.internal.status.Finding;
 import org.outboxconnect.diagnosis.internal.status.MonitorStatus;
 import org.outboxconnect.diagnosis.internal.status.OutboxStatus;
+import org.outboxconnect.diagnosis.internal.status.OutboxStatuses;
 import org.outboxconnect.diagnosis.internal.status.ServerStatus;
 import org.outboxconnect.diagnosis.internal.status.Subject;
 import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
@@ -62,7 +64,7 @@ final class Polls {
   static SlotAssessment slot(String name, Verdict verdict, Severity severity) {
     List<String> actions = List.of("First", "Second", "Third");
     Judgement judgement =
-        new Judgement(verdict, severity, List.of(), "Because of <tests> & more", actions);
+        Judgements.of(verdict, severity, List.of(), "Because of <tests> & more", actions);
     return new SlotAssessment(
         name, true, null, Absence.UNKNOWN, null, null, null, List.of(judgement));
   }
@@ -85,9 +87,9 @@ final class Polls {
             Reading.unknown(Reason.FAILED, ""),
             oldest == null
                 ? Reading.unknown(Reason.TIMED_OUT, "55P03")
-                : Reading.known(new WaitingRows(1, oldest)));
-    outboxes =
-        List.of(new OutboxStatus(sample, oldest, Lateness.of(sample, oldest, Thresholds.DEFAULTS)));
+                : Reading.known(new WaitingRows(1, oldest)),
+            null);
+    outboxes = List.of(OutboxStatuses.of(sample, oldest));
     return this;
   }
 
@@ -95,7 +97,13 @@ final class Polls {
     scene.now = scene.now.plus(STEP);
     var look =
         new org.outboxconnect.diagnosis.internal.status.Look(
-            scene.sample(), Arrays.asList(slots), Map.of(), outboxes, 0, Duration.ZERO);
+            scene.sample(),
+            Arrays.asList(slots),
+            Map.of(),
+            outboxes,
+            0,
+            Duration.ZERO,
+            Commands.UNKNOWN);
     server =
         new ServerStatus(
             server.server(),
@@ -133,6 +141,6 @@ final class Polls {
   MonitorStatus status(ServerStatus... others) {
     List<ServerStatus> servers = new ArrayList<>(List.of(server));
     servers.addAll(Arrays.asList(others));
-    return new MonitorStatus(scene.now, STEP, servers, List.of(), List.of());
+    return new MonitorStatus(scene.now, STEP, servers, List.of(), List.of(), Thresholds.DEFAULTS);
   }
 }

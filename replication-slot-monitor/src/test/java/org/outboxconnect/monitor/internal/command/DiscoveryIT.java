@@ -2,6 +2,7 @@ package org.outboxconnect.monitor.internal.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.net.URI;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -449,7 +450,8 @@ class DiscoveryIT {
             Thresholds.DEFAULTS,
             List.of(server),
             List.of(),
-            List.of()),
+            List.of(),
+            URI.create("http://monitor")),
         InstantSource.system());
   }
 

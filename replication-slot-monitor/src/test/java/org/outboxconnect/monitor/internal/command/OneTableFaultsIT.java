@@ -3,6 +3,7 @@ package org.outboxconnect.monitor.internal.command;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -251,7 +252,8 @@ class OneTableFaultsIT {
             Thresholds.DEFAULTS,
             List.of(watched),
             List.of(),
-            List.of());
+            List.of(),
+            URI.create("http://monitor"));
     try (Monitor monitor = Monitor.start(config, InstantSource.system())) {
       Wait.require("a poll", GENEROUS, () -> monitor.board().get().servers().get(0).isUp());
       return monitor.board().get();

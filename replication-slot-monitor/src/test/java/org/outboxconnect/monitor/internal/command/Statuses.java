@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.outboxconnect.diagnosis.internal.history.SlotHistory;
 import org.outboxconnect.diagnosis.internal.history.SlotPoint;
-import org.outboxconnect.diagnosis.internal.rules.Lateness;
+import org.outboxconnect.diagnosis.internal.rules.Commands;
 import org.outboxconnect.diagnosis.internal.rules.SlotAssessment;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
@@ -16,6 +16,7 @@ import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
 import org.outboxconnect.diagnosis.internal.status.MonitorStatus;
 import org.outboxconnect.diagnosis.internal.status.OutboxStatus;
+import org.outboxconnect.diagnosis.internal.status.OutboxStatuses;
 import org.outboxconnect.diagnosis.internal.status.ServerStatus;
 import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
@@ -30,7 +31,8 @@ final class Statuses {
   private Statuses() {}
 
   static MonitorStatus of(ServerStatus... servers) {
-    return new MonitorStatus(NOW, Duration.ofSeconds(15), List.of(servers), List.of(), List.of());
+    return new MonitorStatus(
+        NOW, Duration.ofSeconds(15), List.of(servers), List.of(), List.of(), Thresholds.DEFAULTS);
   }
 
   static ServerStatus healthy(String server) {
@@ -56,7 +58,8 @@ final class Statuses {
             Map.of(Look.SLOT, new ArrayList<>(trend)),
             List.of(),
             0,
-            Duration.ofMillis(20));
+            Duration.ofMillis(20),
+            Commands.UNKNOWN);
     return new ServerStatus(server, look, null, scene.look.now, 2, 0, List.of());
   }
 
@@ -71,12 +74,18 @@ final class Statuses {
             Reading.unknown(Reading.Reason.FAILED, ""),
             oldest == null
                 ? Reading.unknown(Reading.Reason.MISSING_PRIVILEGE, "outbox_monitor")
-                : Reading.known(new WaitingRows(1, oldest)));
-    OutboxStatus outbox =
-        new OutboxStatus(sample, oldest, Lateness.of(sample, oldest, Thresholds.DEFAULTS));
+                : Reading.known(new WaitingRows(1, oldest)),
+            null);
+    OutboxStatus outbox = OutboxStatuses.of(sample, oldest);
     org.outboxconnect.diagnosis.internal.status.Look look =
         new org.outboxconnect.diagnosis.internal.status.Look(
-            scene.sample(), List.of(), Map.of(), List.of(outbox), 0, Duration.ofMillis(20));
+            scene.sample(),
+            List.of(),
+            Map.of(),
+            List.of(outbox),
+            0,
+            Duration.ofMillis(20),
+            Commands.UNKNOWN);
     return new ServerStatus(server, look, null, NOW, 2, 0, List.of());
   }
 

@@ -120,7 +120,8 @@ class AnswersTest {
         settings(text.formatted("io.debezium.connector.postgresql.PostgresConnector"));
 
     assertThat(debezium.knownSlot()).isEqualTo("debezium");
-    assertThat(debezium.capture()).isEqualTo(new Capture(Map.of("table.include.list", "a.b")));
+    assertThat(debezium.capture())
+        .isEqualTo(new Capture(Map.of("table.include.list", "a.b"), false));
     assertThat(settings(text.formatted("OutboxCdcSource")).capture()).isNull();
     assertThat(settings(text.formatted("PollingOutboxSource")).knownSlot()).isNull();
     assertThat(settings("{\"slot.name\":\"${env:SLOT}\"}").knownSlot()).isNull();

@@ -10,13 +10,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample.Task;
+import org.outboxconnect.diagnosis.internal.sample.ConnectSamples;
 import org.outboxconnect.monitor.internal.config.ConnectClusterConfig;
 import org.outboxconnect.monitor.internal.config.ConnectClusterConfig.Connector;
 import org.outboxconnect.monitor.internal.config.ConnectClusterConfig.Login;
@@ -28,12 +28,8 @@ class ClosingTest {
 
   private static final Duration GENEROUS = Duration.ofSeconds(20);
   private static final ConnectSample FAILED =
-      new ConnectSample(
-          "c",
-          ConnectSample.RUNNING,
-          List.of(new Task(0, ConnectSample.FAILED, "w")),
-          null,
-          Set.of());
+      ConnectSamples.of(
+          "c", ConnectSample.RUNNING, List.of(new Task(0, ConnectSample.FAILED, "w")), null);
 
   private final List<Throwable> uncaught = Collections.synchronizedList(new ArrayList<>());
   private final Thread.UncaughtExceptionHandler before =
@@ -101,7 +97,8 @@ class ClosingTest {
         List.of(url),
         login,
         List.of(new Connector("c", "orders", "outbox")),
-        new Restart(3, Duration.ofMillis(1), Duration.ofMillis(1)));
+        new Restart(3, Duration.ofMillis(1), Duration.ofMillis(1)),
+        List.of());
   }
 
   private static void awaitNoThreads() {

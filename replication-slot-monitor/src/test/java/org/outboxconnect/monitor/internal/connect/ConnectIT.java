@@ -304,7 +304,8 @@ class ConnectIT {
             cluster.workers().stream().map(ConnectWorker::restUrl).map(URI::create).toList(),
             null,
             List.of(new ConnectClusterConfig.Connector("outbox", "db", "outbox")),
-            new ConnectClusterConfig.Restart(1_000, Duration.ofMillis(100), Duration.ofSeconds(2)));
+            new ConnectClusterConfig.Restart(1_000, Duration.ofMillis(100), Duration.ofSeconds(2)),
+            List.of());
     return new MonitorConfig(
         new MonitorConfig.Listen("127.0.0.1", 0),
         Duration.ofMillis(500),
@@ -315,6 +316,7 @@ class ConnectIT {
             .thresholds(),
         List.of(database),
         List.of(connect),
-        List.of());
+        List.of(),
+        URI.create("http://monitor"));
   }
 }

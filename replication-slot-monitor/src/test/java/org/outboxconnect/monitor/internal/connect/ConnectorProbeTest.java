@@ -18,6 +18,7 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.diagnosis.internal.connect.RestClient;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample.Task;
+import org.outboxconnect.diagnosis.internal.sample.ConnectSamples;
 import org.outboxconnect.diagnosis.internal.sample.Lsn;
 import org.outboxconnect.diagnosis.internal.sample.Reading;
 import org.outboxconnect.diagnosis.internal.thread.SmallThreads;
@@ -151,7 +152,7 @@ class ConnectorProbeTest {
     TaskRestarter restarter =
         new TaskRestarter(new Restart(3, Duration.ofMinutes(1), Duration.ofHours(1)), rest());
     ConnectSample failed =
-        new ConnectSample("outbox", "RUNNING", List.of(new Task(0, "FAILED", "w")), null);
+        ConnectSamples.of("outbox", "RUNNING", List.of(new Task(0, "FAILED", "w")), null);
     Instant begin = Instant.EPOCH;
     for (int minute = 0; minute < 600; minute++) {
       restarter.consider(
@@ -173,7 +174,7 @@ class ConnectorProbeTest {
     TaskRestarter restarter =
         new TaskRestarter(new Restart(3, Duration.ZERO, Duration.ofHours(1)), rest());
     ConnectSample failed =
-        new ConnectSample("outbox", "RUNNING", List.of(new Task(7, "FAILED", "w")), null);
+        ConnectSamples.of("outbox", "RUNNING", List.of(new Task(7, "FAILED", "w")), null);
 
     OtherDigits.during(() -> restarter.consider(failed, Optional.empty(), Instant.EPOCH));
 
@@ -186,7 +187,7 @@ class ConnectorProbeTest {
     TaskRestarter restarter =
         new TaskRestarter(new Restart(3, Duration.ZERO, Duration.ofHours(1)), rest());
     ConnectSample failed =
-        new ConnectSample("outbox", "RUNNING", List.of(new Task(0, "FAILED", "w")), null);
+        ConnectSamples.of("outbox", "RUNNING", List.of(new Task(0, "FAILED", "w")), null);
     restarter.consider(failed, Optional.empty(), Instant.EPOCH);
     assertThat(restarter.restarts("outbox")).isZero();
     worker.answer("/connectors/outbox/tasks/0/restart", 204, "");

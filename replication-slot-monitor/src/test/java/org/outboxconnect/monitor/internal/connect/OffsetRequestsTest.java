@@ -147,6 +147,7 @@ class OffsetRequestsTest {
         List.of(worker.url()),
         null,
         List.of(new ConnectClusterConfig.Connector("c", "orders", Look.SLOT)),
-        null);
+        null,
+        List.of());
   }
 }

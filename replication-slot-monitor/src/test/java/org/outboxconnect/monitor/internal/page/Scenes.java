@@ -6,9 +6,11 @@ import static org.outboxconnect.diagnosis.internal.status.SlotBuilder.aSlot;
 
 import java.time.Duration;
 import java.util.List;
+import org.outboxconnect.diagnosis.internal.rules.Commands;
 import org.outboxconnect.diagnosis.internal.rules.OutboxRules;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
+import org.outboxconnect.diagnosis.internal.sample.ConnectSamples;
 import org.outboxconnect.diagnosis.internal.sample.DeadLetters;
 import org.outboxconnect.diagnosis.internal.sample.Discovery;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
@@ -65,6 +67,10 @@ final class Scenes {
         errors,
         2 * count,
         null,
+        null,
+        null,
+        List.of(),
+        "",
         null);
   }
 
@@ -77,7 +83,8 @@ final class Scenes {
     OutboxWatch watch = new OutboxWatch("public", "outbox", OutboxMode.CDC, SLOT, "outbox");
     OutboxSample outbox = new OutboxSample(watch, absent(), absent(), absent(), row);
     OutboxRules rules =
-        new OutboxRules(outbox, row.maxEventAge(), plain.slots(), Thresholds.DEFAULTS);
+        new OutboxRules(
+            outbox, row.maxEventAge(), plain.slots(), Thresholds.DEFAULTS, null, Commands.UNKNOWN);
     ServerSample old = plain.sample();
     Look look =
         new Look(
@@ -94,19 +101,21 @@ final class Scenes {
             plain.trends(),
             List.of(new OutboxStatus(outbox, rules.oldest(), rules.summary(), rules.diagnoses())),
             0,
-            plain.took());
+            plain.took(),
+            Commands.UNKNOWN);
     return new MonitorStatus(
         ServerBuilder.NOW,
         Statuses.INTERVAL,
         List.of(new ServerStatus("orders-db", look, null, look.at(), 1, 0, List.of())),
         List.of(connector("orders", SLOT, state), connector("audit", null, "RUNNING")),
-        List.of());
+        List.of(),
+        Thresholds.DEFAULTS);
   }
 
   private static ConnectorStatus connector(String name, String slot, String state) {
     List<ConnectSample.Task> tasks = List.of(new ConnectSample.Task(0, state, "10.0.3.17:8083"));
-    Reading<ConnectSample> sample = Reading.known(new ConnectSample(name, state, tasks, null));
-    return new ConnectorStatus("events", name, "orders-db", slot, sample, 0);
+    Reading<ConnectSample> sample = Reading.known(ConnectSamples.of(name, state, tasks, null));
+    return new ConnectorStatus("events", name, "orders-db", slot, sample, 0, null);
   }
 
   private static <T> Reading<T> absent() {

@@ -87,8 +87,10 @@ class MonitorCloseIT {
                 List.of(URI.create("http://127.0.0.1:1")),
                 null,
                 List.of(new ConnectClusterConfig.Connector("c", "silent", "outbox")),
-                null)),
-        List.of());
+                null,
+                List.of())),
+        List.of(),
+        URI.create("http://monitor"));
   }
 
   private Handler handler() {

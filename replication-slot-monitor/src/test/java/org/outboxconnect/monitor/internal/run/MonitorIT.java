@@ -3,6 +3,7 @@ package org.outboxconnect.monitor.internal.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -85,7 +86,8 @@ class MonitorIT {
                 Duration.ofSeconds(60),
                 null)),
         List.of(),
-        List.of());
+        List.of(),
+        URI.create("http://monitor"));
   }
 
   private Monitor monitor() {

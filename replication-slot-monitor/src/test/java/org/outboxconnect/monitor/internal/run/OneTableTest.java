@@ -21,6 +21,7 @@ import org.outboxconnect.diagnosis.internal.checkup.SampleProcessor;
 import org.outboxconnect.diagnosis.internal.forecast.Limits;
 import org.outboxconnect.diagnosis.internal.history.ServerHistory;
 import org.outboxconnect.diagnosis.internal.rules.Assessor;
+import org.outboxconnect.diagnosis.internal.rules.Commands;
 import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.sample.Capture;
@@ -52,7 +53,8 @@ class OneTableTest {
   private final SampleProcessor processor =
       new SampleProcessor(
           SlotSelection.ALL::selects,
-          new Assessor(new Expectations(Set.of()), Limits.UNKNOWN, Thresholds.DEFAULTS),
+          new Assessor(
+              new Expectations(Set.of()), Limits.UNKNOWN, Thresholds.DEFAULTS, Commands.UNKNOWN),
           new ServerHistory());
   private String database = "app";
   private List<String> publications = List.of("outbox");
@@ -290,7 +292,11 @@ class OneTableTest {
         List.of(new ConnectSample.Task(0, ConnectSample.RUNNING, "worker")),
         offset,
         Set.of(),
-        new Capture(Map.of("publication.name", publication, "heartbeat.action.query", heartbeat)));
+        new Capture(
+            Map.of("publication.name", publication, "heartbeat.action.query", heartbeat), false),
+        null,
+        null,
+        null);
   }
 
   private StandaloneTable table() {
@@ -345,7 +351,9 @@ class OneTableTest {
             1,
             0,
             List.of());
-    status = new MonitorStatus(look.now, Scene.STEP, List.of(server), List.of(), List.of());
+    status =
+        new MonitorStatus(
+            look.now, Scene.STEP, List.of(server), List.of(), List.of(), Thresholds.DEFAULTS);
     return status.findings().stream().map(Finding::kind).toList();
   }
 }

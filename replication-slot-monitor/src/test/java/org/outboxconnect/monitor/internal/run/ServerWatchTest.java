@@ -12,6 +12,7 @@ import org.outboxconnect.diagnosis.internal.checkup.SampleProcessor;
 import org.outboxconnect.diagnosis.internal.forecast.Limits;
 import org.outboxconnect.diagnosis.internal.history.ServerHistory;
 import org.outboxconnect.diagnosis.internal.rules.Assessor;
+import org.outboxconnect.diagnosis.internal.rules.Commands;
 import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.rules.Verdict;
@@ -37,7 +38,8 @@ class ServerWatchTest {
 
   private ServerWatch watch(SlotSelection selection, Set<String> expected) {
     Assessor assessor =
-        new Assessor(new Expectations(expected), Limits.UNKNOWN, Thresholds.DEFAULTS);
+        new Assessor(
+            new Expectations(expected), Limits.UNKNOWN, Thresholds.DEFAULTS, Commands.UNKNOWN);
     return new ServerWatch(
         "db",
         lags -> answer(),

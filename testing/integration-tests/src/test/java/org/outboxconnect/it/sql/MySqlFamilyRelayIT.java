@@ -44,7 +44,8 @@ import org.outboxconnect.storeadmin.Finding;
 abstract class MySqlFamilyRelayIT {
 
   private static final StoreSettings SETTINGS =
-      new StoreSettings("outbox", Duration.ofSeconds(25), false, false, 1_000_000);
+      new StoreSettings(
+          "outbox", Duration.ofSeconds(25), false, false, 1_000_000, Long.MAX_VALUE, List.of());
 
   @AutoClose final TestDatabase database;
   final String type = "t" + UUID.randomUUID();
@@ -112,7 +113,8 @@ abstract class MySqlFamilyRelayIT {
                           10,
                           rows.stream().map(EventRow::event).toList(),
                           Map.of(),
-                          List.of("suspended")))
+                          List.of("suspended"),
+                          event -> false))
                   .orElseThrow();
           rows.addAll(batch.rows());
           session.hold(batch.heldBack());

@@ -41,11 +41,5 @@ public interface InboxAdmin extends Installable {
    *     letters, and older ones
    */
   record Backlog(
-      String consumer, long deadLetters, Instant oldest, Duration age, boolean isEstimated) {
-
-    /** Creates a backlog with an exact count. */
-    public Backlog(String consumer, long deadLetters, Instant oldest, Duration age) {
-      this(consumer, deadLetters, oldest, age, false);
-    }
-  }
+      String consumer, long deadLetters, Instant oldest, Duration age, boolean isEstimated) {}
 }

@@ -204,7 +204,8 @@ final class Drain {
     if (session == null || buckets == null || !ownsAll()) {
       return;
     }
-    Query all = new Query(buckets, List.of(), MAX_COUNTED, List.of(), Map.of(), List.of());
+    Query all =
+        new Query(buckets, List.of(), MAX_COUNTED, List.of(), Map.of(), List.of(), event -> false);
     session.rescan();
     Batch batch = session.read(all).orElse(null);
     if (batch != null && batch.isLast()) {

@@ -54,7 +54,8 @@ class DocumentStoreTest {
   @Test
   void should_retry_a_refused_login_only_after_it_has_worked() throws Exception {
     StoreSettings settings =
-        new StoreSettings("outbox", Duration.ofSeconds(25), false, false, 1_000);
+        new StoreSettings(
+            "outbox", Duration.ofSeconds(25), false, false, 1_000, Long.MAX_VALUE, List.of());
     try (OutboxStore store =
         new Provider().forUrl("fake://host/shop", null, null, "relay", settings).orElseThrow()) {
       assertThat(assertThrows(StoreException.class, store::open).kind())

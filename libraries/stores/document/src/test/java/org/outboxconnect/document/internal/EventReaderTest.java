@@ -20,7 +20,8 @@ import org.outboxconnect.relay.store.StoreSettings;
 class EventReaderTest {
 
   private static final StoreSession.Query QUERY =
-      new StoreSession.Query(StoredForm.ALL_BUCKETS, List.of(), 10, List.of(), Map.of(), List.of());
+      new StoreSession.Query(
+          StoredForm.ALL_BUCKETS, List.of(), 10, List.of(), Map.of(), List.of(), event -> false);
 
   @Test
   void should_skip_idle_polls_of_a_metered_store_until_the_feed_signals() throws Exception {
@@ -46,7 +47,14 @@ class EventReaderTest {
         EventReader reader =
             new EventReader(
                 outbox,
-                new StoreSettings("outbox", Duration.ofSeconds(25), false, false, 1_000),
+                new StoreSettings(
+                    "outbox",
+                    Duration.ofSeconds(25),
+                    false,
+                    false,
+                    1_000,
+                    Long.MAX_VALUE,
+                    List.of()),
                 feed,
                 true)) {
       feed.start(() -> {});
@@ -86,7 +94,14 @@ class EventReaderTest {
         EventReader reader =
             new EventReader(
                 outbox,
-                new StoreSettings("outbox", Duration.ofSeconds(25), false, false, 1_000),
+                new StoreSettings(
+                    "outbox",
+                    Duration.ofSeconds(25),
+                    false,
+                    false,
+                    1_000,
+                    Long.MAX_VALUE,
+                    List.of()),
                 feed,
                 false)) {
       IntStream.range(0, 4).forEach(poll -> reader.read(QUERY));

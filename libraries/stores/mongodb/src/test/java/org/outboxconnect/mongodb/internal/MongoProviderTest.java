@@ -9,6 +9,7 @@ import com.mongodb.MongoSocketReadException;
 import com.mongodb.ServerAddress;
 import com.mongodb.spi.dns.DnsException;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.relay.store.OutboxStore;
@@ -25,7 +26,8 @@ class MongoProviderTest {
   @Test
   void should_retry_when_dns_fails_at_the_start() {
     StoreSettings settings =
-        new StoreSettings("outbox", Duration.ofSeconds(25), false, false, 1_000);
+        new StoreSettings(
+            "outbox", Duration.ofSeconds(25), false, false, 1_000, Long.MAX_VALUE, List.of());
     try (OutboxStore store =
         provider
             .forUrl("mongodb+srv://db.example.invalid/shop", null, null, "relay", settings)

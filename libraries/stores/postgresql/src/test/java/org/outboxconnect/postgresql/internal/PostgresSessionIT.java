@@ -196,7 +196,8 @@ class PostgresSessionIT {
             user,
             password,
             "reader",
-            new StoreSettings("outbox", Duration.ofSeconds(25), false, false, 1_000_000, 1_000))
+            new StoreSettings(
+                "outbox", Duration.ofSeconds(25), false, false, 1_000_000, 1_000, List.of()))
         .open();
   }
 }

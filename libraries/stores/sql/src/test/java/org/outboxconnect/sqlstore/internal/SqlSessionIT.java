@@ -39,7 +39,8 @@ import org.outboxconnect.testing.RequiredTool;
 class SqlSessionIT {
 
   private static final StoreSettings SETTINGS =
-      new StoreSettings("outbox", Duration.ofSeconds(25), false, false, 1_000_000);
+      new StoreSettings(
+          "outbox", Duration.ofSeconds(25), false, false, 1_000_000, Long.MAX_VALUE, List.of());
   private static final Set<Integer> ALL_BUCKETS =
       IntStream.range(0, 64).boxed().collect(Collectors.toSet());
 
@@ -112,7 +113,9 @@ class SqlSessionIT {
       insert(payloads.size(), number -> "a", payloads::get);
 
       try (StoreSession session =
-          open(new StoreSettings("outbox", Duration.ofSeconds(25), false, false, 8_000, 10_000))) {
+          open(
+              new StoreSettings(
+                  "outbox", Duration.ofSeconds(25), false, false, 8_000, 10_000, List.of()))) {
         assertThat(read(session, ALL_BUCKETS, 9, List.of()).rows())
             .extracting(row -> row.isTooLarge() ? "too large" : row.payload())
             .containsExactly("1", payloads.get(1), "too large", "2");
@@ -211,7 +214,9 @@ class SqlSessionIT {
       StoreSession session, Set<Integer> buckets, int limit, List<Event> known)
       throws StoreException {
     return session
-        .read(new StoreSession.Query(buckets, List.of(), limit, known, Map.of(), List.of()))
+        .read(
+            new StoreSession.Query(
+                buckets, List.of(), limit, known, Map.of(), List.of(), event -> false))
         .orElseThrow();
   }
 

@@ -69,7 +69,12 @@ public record Checkup(Look look, List<Finding> findings) {
     List<Finding> found =
         new ArrayList<>(
             new MonitorStatus(
-                    look.at(), ServerPoller.DEADLINE, List.of(server), List.of(), List.of())
+                    look.at(),
+                    ServerPoller.DEADLINE,
+                    List.of(server),
+                    List.of(),
+                    List.of(),
+                    Thresholds.DEFAULTS)
                 .findings());
     for (SlotSample slot : look.sample().slots()) {
       Subject subject = new Subject(SERVER, Subject.Type.SLOT, "", slot.name());

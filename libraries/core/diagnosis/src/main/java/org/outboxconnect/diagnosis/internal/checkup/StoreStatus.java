@@ -42,6 +42,8 @@ public final class StoreStatus {
         null,
         null,
         relay.problemCode(),
-        status.instances().stream().map(Object::toString).toList());
+        status.instances().stream().map(Object::toString).toList(),
+        "",
+        null);
   }
 }

@@ -30,11 +30,6 @@ import org.outboxconnect.diagnosis.internal.watch.Expectations;
 public record Assessor(
     Expectations expectations, Limits limits, Thresholds thresholds, Commands commands) {
 
-  /** Creates an assessor for a database whose address is unknown. */
-  public Assessor(Expectations expectations, Limits limits, Thresholds thresholds) {
-    this(expectations, limits, thresholds, Commands.UNKNOWN);
-  }
-
   /** Assesses all slots of a sample, and the expected slots that are missing from it. */
   public List<SlotAssessment> assess(ServerSample sample, ServerHistory history) {
     List<SlotAssessment> slots = slots(sample, history);

@@ -1,6 +1,5 @@
 package org.outboxconnect.diagnosis.internal.rules;
 
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -91,17 +90,6 @@ public enum FindingKind {
     this.alertName = alertName;
     this.ruleName = ruleName;
     this.verdict = verdict;
-  }
-
-  /**
-   * Returns the default kind of finding for a verdict. A <i>verdict</i> is the monitor's diagnosis
-   * of a slot. The default is the first kind that is declared with the given verdict. {@code
-   * UNKNOWN} gives {@code STATUS_UNKNOWN}, and the verdicts of a healthy slot give null.
-   */
-  static @Nullable FindingKind of(Verdict verdict) {
-    return verdict == Verdict.UNKNOWN
-        ? STATUS_UNKNOWN
-        : Arrays.stream(values()).filter(kind -> kind.verdict == verdict).findFirst().orElse(null);
   }
 
   /**

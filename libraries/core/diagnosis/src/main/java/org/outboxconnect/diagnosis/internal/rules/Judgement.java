@@ -56,27 +56,6 @@ public record Judgement(
     }
   }
 
-  /** Creates a judgement whose {@code reason} is the whole text of {@code cause}. */
-  public Judgement(
-      Verdict verdict,
-      Severity severity,
-      List<Evidence> evidence,
-      String cause,
-      List<String> actions,
-      @Nullable FindingKind kind) {
-    this(verdict, severity, evidence, cause, actions, kind, cause);
-  }
-
-  /** Creates a judgement whose kind of finding is derived from the verdict. */
-  public Judgement(
-      Verdict verdict,
-      Severity severity,
-      List<Evidence> evidence,
-      String cause,
-      List<String> actions) {
-    this(verdict, severity, evidence, cause, actions, FindingKind.of(verdict));
-  }
-
   /** What is wrong; empty if the slot is healthy. */
   public Optional<Diagnosis> diagnosis() {
     return kind == null || severity == Severity.OK

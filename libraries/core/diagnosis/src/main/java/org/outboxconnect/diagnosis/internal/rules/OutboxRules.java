@@ -44,25 +44,6 @@ public record OutboxRules(
   private static final Set<FindingKind> BROKEN_SLOT =
       Set.of(FindingKind.SLOT_LOST, FindingKind.SLOT_MISSING, FindingKind.PUBLICATION_WRONG);
 
-  /** Creates the rules for an outbox whose connector is unknown. */
-  public OutboxRules(
-      OutboxSample outbox,
-      @Nullable Duration estimate,
-      List<SlotAssessment> slots,
-      Thresholds limits) {
-    this(outbox, estimate, slots, limits, null);
-  }
-
-  /** Creates the rules for a database whose address is unknown. */
-  public OutboxRules(
-      OutboxSample outbox,
-      @Nullable Duration estimate,
-      List<SlotAssessment> slots,
-      Thresholds limits,
-      @Nullable ConnectSample connector) {
-    this(outbox, estimate, slots, limits, connector, Commands.UNKNOWN.of(connector));
-  }
-
   /** The age of the oldest undelivered event; null if unknown. */
   public @Nullable Duration oldest() {
     return Stream.concat(Stream.ofNullable(estimate), disconnected().stream())

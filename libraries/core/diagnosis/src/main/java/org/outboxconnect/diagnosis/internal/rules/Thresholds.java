@@ -1,8 +1,6 @@
 package org.outboxconnect.diagnosis.internal.rules;
 
 import java.time.Duration;
-import java.util.Collections;
-import java.util.List;
 
 /**
  * The thresholds at which the monitor's rules report a finding. Here, a consumer is the connector
@@ -78,55 +76,6 @@ public record Thresholds(
     Duration unusedWarning,
     Duration waitingWarning) {
 
-  /**
-   * Creates thresholds that warn about waiting events after a minute, or sooner if {@code
-   * confirmFlat} or {@code waitingCritical} is lower.
-   */
-  public Thresholds(
-      Duration silentWarning,
-      Duration silentCritical,
-      Duration inactiveWarning,
-      Duration inactiveCritical,
-      Duration waitingCritical,
-      Duration confirmFlat,
-      Duration transactionWarning,
-      Duration giantInfo,
-      Duration giantWarning,
-      Duration trendWindow,
-      Duration shortestTrend,
-      Duration gapFor,
-      Duration exhaustionCritical,
-      Duration exhaustionWarning,
-      long retainedWarningBytes,
-      long horizonWarning,
-      long horizonCritical,
-      int checkpointStalled,
-      Duration roleChangeGrace,
-      Duration unusedWarning) {
-    this(
-        silentWarning,
-        silentCritical,
-        inactiveWarning,
-        inactiveCritical,
-        waitingCritical,
-        confirmFlat,
-        transactionWarning,
-        giantInfo,
-        giantWarning,
-        trendWindow,
-        shortestTrend,
-        gapFor,
-        exhaustionCritical,
-        exhaustionWarning,
-        retainedWarningBytes,
-        horizonWarning,
-        horizonCritical,
-        checkpointStalled,
-        roleChangeGrace,
-        unusedWarning,
-        Collections.min(List.of(Duration.ofMinutes(1), confirmFlat, waitingCritical)));
-  }
-
   /** The default thresholds. */
   public static final Thresholds DEFAULTS =
       new Thresholds(
@@ -149,5 +98,6 @@ public record Thresholds(
           200_000_000,
           3,
           Duration.ofMinutes(2),
-          Duration.ofMinutes(2));
+          Duration.ofMinutes(2),
+          Duration.ofMinutes(1));
 }

@@ -22,15 +22,6 @@ public record Archiver(
     @Nullable Duration sinceFailed,
     @Nullable Instant statisticsSince) {
 
-  /** Creates statistics whose reset time is unknown. */
-  public Archiver(
-      long archived,
-      long failed,
-      @Nullable Duration sinceArchived,
-      @Nullable Duration sinceFailed) {
-    this(archived, failed, sinceArchived, sinceFailed, null);
-  }
-
   /** Tells whether the newest attempt failed. */
   public boolean isFailing() {
     Duration failure = sinceFailed;

@@ -44,11 +44,6 @@ public record Capture(Map<String, String> settings, boolean startsAtSlot) {
     settings = Map.copyOf(settings);
   }
 
-  /** Creates the settings of a {@code PostgresConnector}. */
-  public Capture(Map<String, String> settings) {
-    this(settings, false);
-  }
-
   /** Selects the settings in {@link #KEYS}. Returns null for a connector of any other class. */
   public static @Nullable Capture of(ConnectorModel model) {
     return model.isDebezium() || model.isOneTable()

@@ -56,45 +56,6 @@ public record ConnectSample(
     rivals = Set.copyOf(rivals);
   }
 
-  /** Creates a sample without a possible gap. */
-  public ConnectSample(
-      String connector,
-      String state,
-      List<Task> tasks,
-      @Nullable Lsn committed,
-      Set<String> rivals,
-      @Nullable Capture capture,
-      @Nullable String url,
-      @Nullable String failure) {
-    this(connector, state, tasks, committed, rivals, capture, url, failure, null);
-  }
-
-  /** Creates a sample whose worker and failure are unknown. */
-  public ConnectSample(
-      String connector,
-      String state,
-      List<Task> tasks,
-      @Nullable Lsn committed,
-      Set<String> rivals,
-      @Nullable Capture capture) {
-    this(connector, state, tasks, committed, rivals, capture, null, null);
-  }
-
-  /** Creates a sample whose {@code capture} settings are unknown. */
-  public ConnectSample(
-      String connector,
-      String state,
-      List<Task> tasks,
-      @Nullable Lsn committed,
-      Set<String> rivals) {
-    this(connector, state, tasks, committed, rivals, null);
-  }
-
-  /** Creates a sample without other connectors on the same slot. */
-  public ConnectSample(String connector, String state, List<Task> tasks, @Nullable Lsn committed) {
-    this(connector, state, tasks, committed, Set.of());
-  }
-
   /**
    * One task.
    *

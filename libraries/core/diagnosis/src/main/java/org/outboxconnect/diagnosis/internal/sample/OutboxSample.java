@@ -42,15 +42,6 @@ public record OutboxSample(
     this(watch, publication, statistics, waiting, status, null);
   }
 
-  /** An outbox that is not in {@code outbox_status}. */
-  public OutboxSample(
-      OutboxWatch watch,
-      Reading<Publication> publication,
-      Reading<OutboxStatistics> statistics,
-      Reading<WaitingRows> waiting) {
-    this(watch, publication, statistics, waiting, null);
-  }
-
   /** Returns a copy with the given possible gap. */
   public OutboxSample withGap(@Nullable PossibleGap found) {
     return new OutboxSample(watch, publication, statistics, waiting, status, found);

@@ -71,18 +71,6 @@ public record ServerSample(
         discovery);
   }
 
-  /** A sample of a database without an outbox schema. */
-  public ServerSample(
-      Instant takenAt,
-      int version,
-      ServerPosition position,
-      List<SlotSample> slots,
-      Surroundings around,
-      List<OutboxSample> outboxes,
-      Map<String, ConnectSample> connectors) {
-    this(takenAt, version, position, slots, around, outboxes, connectors, Discovery.NONE);
-  }
-
   /** Whether the server is PostgreSQL. Other databases have no version or WAL position here. */
   public boolean isPostgres() {
     return postgres != null;

@@ -75,21 +75,7 @@ public record SlotSample(
       @Nullable Long catalogXminAge,
       @Nullable Long catalogXmin,
       @Nullable Long failoverXminAge,
-      @Nullable Boolean failoverReplayed) {
-
-    /**
-     * Creates an instance whose {@code catalogXmin}, {@code failoverXminAge} and {@code
-     * failoverReplayed} are null. Those three components are needed only to check whether a standby
-     * has a copy of a failover slot.
-     */
-    public Holds(
-        @Nullable Lsn restart,
-        @Nullable Lsn confirmed,
-        @Nullable Long xminAge,
-        @Nullable Long catalogXminAge) {
-      this(restart, confirmed, xminAge, catalogXminAge, null, null, null);
-    }
-  }
+      @Nullable Boolean failoverReplayed) {}
 
   /**
    * Whether a slot's WAL is at risk of removal.

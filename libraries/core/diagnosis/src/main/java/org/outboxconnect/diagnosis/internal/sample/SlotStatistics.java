@@ -25,15 +25,4 @@ public record SlotStatistics(
     long streamedBytes,
     long totalTransactions,
     long totalBytes,
-    @Nullable Instant reset) {
-
-  /** Creates statistics that were never reset. */
-  public SlotStatistics(
-      long spilledTransactions,
-      long spilledBytes,
-      long streamedBytes,
-      long totalTransactions,
-      long totalBytes) {
-    this(spilledTransactions, spilledBytes, streamedBytes, totalTransactions, totalBytes, null);
-  }
-}
+    @Nullable Instant reset) {}

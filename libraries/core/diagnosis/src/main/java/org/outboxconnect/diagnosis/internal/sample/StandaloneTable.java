@@ -54,6 +54,7 @@ public record StandaloneTable(
                 .findFirst()
                 .orElse(new Publication(publication, false, false, false))),
         Reading.known(statistics),
-        stayed);
+        stayed,
+        null);
   }
 }

@@ -28,16 +28,4 @@ public record WalSender(
     @Nullable Instant replyTime,
     @Nullable Duration replyAge,
     @Nullable String waitEvent,
-    boolean synchronous) {
-
-  /** Creates an asynchronous walsender, which means that commits do not wait for its consumer. */
-  public WalSender(
-      String application,
-      String state,
-      @Nullable Lsn sent,
-      @Nullable Instant replyTime,
-      @Nullable Duration replyAge,
-      @Nullable String waitEvent) {
-    this(application, state, sent, replyTime, replyAge, waitEvent, false);
-  }
-}
+    boolean synchronous) {}

@@ -32,15 +32,4 @@ public record ConnectorStatus(
    * ConnectorStatus} to report the problem, and uses this placeholder as the connector's name.
    */
   public static final String UNIDENTIFIED = "(unidentified)";
-
-  /** Creates the status of a connector that is not known to be absent. */
-  public ConnectorStatus(
-      String cluster,
-      String connector,
-      String server,
-      @Nullable String slot,
-      Reading<ConnectSample> sample,
-      long restarts) {
-    this(cluster, connector, server, slot, sample, restarts, null);
-  }
 }

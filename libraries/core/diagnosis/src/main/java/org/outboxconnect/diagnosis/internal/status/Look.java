@@ -40,17 +40,6 @@ public record Look(
     outboxes = List.copyOf(outboxes);
   }
 
-  /** Creates the result for a database whose address is unknown. */
-  public Look(
-      ServerSample sample,
-      List<SlotAssessment> slots,
-      Map<String, List<SlotPoint>> trends,
-      List<OutboxStatus> outboxes,
-      long writtenBytes,
-      Duration took) {
-    this(sample, slots, trends, outboxes, writtenBytes, took, Commands.UNKNOWN);
-  }
-
   /** The time of the poll, by the monitor's clock. */
   public Instant at() {
     return sample.takenAt();

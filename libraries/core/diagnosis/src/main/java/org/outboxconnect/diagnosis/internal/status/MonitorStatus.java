@@ -31,16 +31,6 @@ public record MonitorStatus(
     canaries = List.copyOf(canaries);
   }
 
-  /** Creates a status with the default thresholds. */
-  public MonitorStatus(
-      Instant at,
-      Duration pollInterval,
-      List<ServerStatus> servers,
-      List<ConnectorStatus> connectors,
-      List<CanaryStatus> canaries) {
-    this(at, pollInterval, servers, connectors, canaries, Thresholds.DEFAULTS);
-  }
-
   /**
    * Returns the status of each slot. A slot appears only once, even if the monitor sees it through
    * several databases of the same server. The slot's status is taken from the database whose outbox

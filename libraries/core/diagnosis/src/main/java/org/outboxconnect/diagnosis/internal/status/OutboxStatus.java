@@ -4,9 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.rules.Diagnosis;
-import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.diagnosis.internal.rules.Lateness;
-import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
 import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 
@@ -30,28 +28,6 @@ public record OutboxStatus(
   /** Copies the list. */
   public OutboxStatus {
     diagnoses = List.copyOf(diagnoses);
-  }
-
-  /**
-   * Creates a status whose only diagnosis is derived from {@code lateness}. If the severity of
-   * {@code lateness} is OK, the status has no diagnosis.
-   */
-  public OutboxStatus(
-      OutboxSample sample, @Nullable Duration oldestUnpublished, Lateness lateness) {
-    this(
-        sample,
-        oldestUnpublished,
-        lateness,
-        lateness.severity() == Severity.OK
-            ? List.of()
-            : List.of(
-                new Diagnosis(
-                    oldestUnpublished == null
-                        ? FindingKind.STATUS_UNKNOWN
-                        : FindingKind.OLDEST_UNPUBLISHED_TOO_OLD,
-                    lateness.severity(),
-                    lateness.cause(),
-                    lateness.actions())));
   }
 
   /**

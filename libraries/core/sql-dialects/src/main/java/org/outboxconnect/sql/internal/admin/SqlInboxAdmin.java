@@ -38,7 +38,8 @@ final class SqlInboxAdmin extends SqlInstallable implements InboxAdmin {
                         row.getString(1),
                         row.getLong(2),
                         Sql.instant(row.getLong(3)),
-                        SqlOutboxAdmin.age(row.getLong(3), row.getLong(4)))));
+                        SqlOutboxAdmin.age(row.getLong(3), row.getLong(4)),
+                        false)));
   }
 
   @Override
