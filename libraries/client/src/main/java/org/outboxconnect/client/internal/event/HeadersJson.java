@@ -1,5 +1,6 @@
 package org.outboxconnect.client.internal.event;
 
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import java.util.Map;
 import org.outboxconnect.client.internal.Text;
 
@@ -12,7 +13,6 @@ import org.outboxconnect.client.internal.Text;
 public record HeadersJson(String json, int members) {
 
   private static final HeadersJson EMPTY = new HeadersJson("{}", 0);
-  private static final String HEX = "0123456789abcdef";
 
   /** Converts the headers to JSON. Their names and values must not contain unpaired surrogates. */
   public static HeadersJson of(Map<String, String> headers) {
@@ -51,29 +51,11 @@ public record HeadersJson(String json, int members) {
   }
 
   /**
-   * Appends a JSON string, escaped exactly as PostgreSQL does it, so that its length equals that in
-   * PostgreSQL's jsonb text output.
+   * Appends a JSON string. Jackson escapes the same characters as PostgreSQL, so the string's
+   * length equals that in PostgreSQL's jsonb text output.
    */
   public static void appendString(StringBuilder json, String text) {
-    json.append('"');
-    for (int i = 0; i < text.length(); i++) {
-      char c = text.charAt(i);
-      switch (c) {
-        case '"', '\\' -> json.append('\\').append(c);
-        case '\b' -> json.append("\\b");
-        case '\f' -> json.append("\\f");
-        case '\n' -> json.append("\\n");
-        case '\r' -> json.append("\\r");
-        case '\t' -> json.append("\\t");
-        default -> {
-          if (c < ' ') {
-            json.append("\\u00").append(HEX.charAt(c >> 4)).append(HEX.charAt(c & 15));
-          } else {
-            json.append(c);
-          }
-        }
-      }
-    }
+    JsonStringEncoder.getInstance().quoteAsString(text, json.append('"'));
     json.append('"');
   }
 }

@@ -27,6 +27,12 @@ class HeadersJsonTest {
   }
 
   @Test
+  void should_escape_the_same_characters_as_postgresql() {
+    assertThat(HeadersJson.of(Map.of("a", "\"\\/\b\f\n\r\t\u001f\u007f\u2028ä🚀")).json())
+        .isEqualToIgnoringCase("{\"a\":\"\\\"\\\\/\\b\\f\\n\\r\\t\\u001f\u007f\u2028ä🚀\"}");
+  }
+
+  @Test
   void should_add_members_to_none_and_to_some() {
     HeadersJson none = HeadersJson.of(Map.of());
     HeadersJson one = none.with("\"a\":\"1\"");
