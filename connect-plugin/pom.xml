@@ -54,6 +54,13 @@
     <dependency>
       <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-smt-extensions</artifactId>
+      <exclusions>
+        <!-- The SMT jar of the archives contains a relocated copy. -->
+        <exclusion>
+          <groupId>com.fasterxml.jackson.core</groupId>
+          <artifactId>jackson-core</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <!-- The worker and the SMT jar supply what these two depend on. -->
     <dependency>

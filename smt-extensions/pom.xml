@@ -131,7 +131,8 @@
     <plugins>
       <plugin>
         <!--
-          The jar with classifier "plugin" works alone in a plugin folder. No relocation: connect-plugin uses the same classes.
+          The jar with classifier "plugin" works alone in a plugin folder. Our own classes are not relocated, because connect-plugin uses them.
+          Jackson is relocated, so that it cannot replace the version that the worker and Debezium use.
           The main jar stays thin, because copies of other modules would split packages on a module path.
         -->
         <groupId>org.apache.maven.plugins</groupId>
@@ -153,7 +154,26 @@
                     <exclude>META-INF/**</exclude>
                   </excludes>
                 </filter>
+                <filter>
+                  <artifact>com.fasterxml.jackson.core:jackson-core</artifact>
+                  <excludes>
+                    <exclude>META-INF/MANIFEST.MF</exclude>
+                    <exclude>META-INF/services/**</exclude>
+                    <exclude>META-INF/versions/**</exclude>
+                  </excludes>
+                </filter>
               </filters>
+              <relocations>
+                <relocation>
+                  <pattern>com.fasterxml.jackson.core</pattern>
+                  <shadedPattern>org.outboxconnect.smt.internal.jackson</shadedPattern>
+                </relocation>
+              </relocations>
+              <transformers>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">
+                  <resource>META-INF/NOTICE</resource>
+                </transformer>
+              </transformers>
             </configuration>
           </execution>
         </executions>

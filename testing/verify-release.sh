@@ -138,9 +138,9 @@ check_sboms() {
   for archive in outbox-connect outbox-connect-slim; do
     mkdir "$work/$archive"
     tar -xzf "$dist/$archive-$version.tar.gz" -C "$work/$archive" --strip-components=1
-    # The SMT jar contains event-contract and event-records.
+    # The SMT jar contains event-contract, event-records and jackson-core.
     same "the SBOM and the jars of $archive" \
-      "$(components "$archive" | awk '$2 !~ /^outbox-event-/ { print $4 }')" \
+      "$(components "$archive" | awk '$2 !~ /^(outbox-event-|jackson-core$)/ { print $4 }')" \
       "$(sha256sum "$work/$archive"/*.jar | cut -c -64)"
   done
   same 'the SBOM and the classes of the tools' \

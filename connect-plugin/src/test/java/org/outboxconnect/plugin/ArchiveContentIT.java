@@ -7,6 +7,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.records.internal.header.JsonReader;
 import org.outboxconnect.testing.RequiredTool;
 
 /** Looks into the archives that the build has just made. */
@@ -80,6 +83,27 @@ class ArchiveContentIT {
         .containsExactlyInAnyOrder(
             "org/apache/kafka/common/metrics/Monitorable.class",
             "org/apache/kafka/common/metrics/PluginMetrics.class");
+  }
+
+  @Test
+  void should_read_json_with_only_the_smt_jar_and_hold_the_notice_of_jackson() throws Exception {
+    Path jar =
+        Archive.zip(SLIM, folder).jars().stream()
+            .filter(path -> path.toString().contains("outbox-smt-extensions"))
+            .findFirst()
+            .orElseThrow();
+
+    try (URLClassLoader alone =
+        new URLClassLoader(new URL[] {jar.toUri().toURL()}, ClassLoader.getPlatformClassLoader())) {
+      Object members =
+          alone
+              .loadClass(JsonReader.class.getName())
+              .getMethod("slices", String.class, int.class)
+              .invoke(null, "{\"a\": [1.10]}", 1);
+
+      assertThat(members).isEqualTo(Map.of("a", "[1.10]"));
+      assertThat(alone.getResourceAsStream("META-INF/NOTICE")).asString(UTF_8).contains("Jackson");
+    }
   }
 
   @Test

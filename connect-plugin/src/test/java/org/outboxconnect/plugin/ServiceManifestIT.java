@@ -86,6 +86,8 @@ class ServiceManifestIT {
   private static Stream<Class<?>> concreteClasses(Path jar) {
     return Archive.classes(jar).stream()
         .filter(name -> !name.endsWith("-info.class"))
+        // The relocated library exists only in the packaged jar, and has no plugins.
+        .filter(name -> !name.startsWith("org/outboxconnect/smt/internal/jackson/"))
         .map(name -> name.replace(".class", "").replace('/', '.'))
         .<Class<?>>map(ServiceManifestIT::load)
         .filter(type -> !type.isInterface() && !Modifier.isAbstract(type.getModifiers()));

@@ -3,6 +3,7 @@ package org.outboxconnect.smt;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.core.JsonFactory;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.util.ServiceLoader;
@@ -73,6 +74,7 @@ class PluginsTest {
       jarOf(OutboxHeaders.class),
       jarOf(PayloadFormat.class), // packaged into the same jar
       jarOf(HeaderSet.class), // as is this
+      jarOf(JsonFactory.class), // and this
       jarOf(OutboxHeadersTest.class),
       jarOf(Transformation.class),
       jarOf(ConfigDef.class),

@@ -1,8 +1,11 @@
 package org.outboxconnect.smt.internal.wal;
 
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.outboxconnect.contract.internal.Hex;
-import org.outboxconnect.records.internal.header.JsonCursor;
+import org.outboxconnect.records.internal.header.JsonReader;
 import org.outboxconnect.records.internal.header.JsonSyntaxException;
 
 /**
@@ -43,33 +46,49 @@ public record MessageRow(
    */
   static final int MAX_DEPTH = 80_000;
 
+  private static final List<String> NAMES =
+      List.of("id", "aggregate_type", "aggregate_id", "event_type", "headers", "payload");
+
+  /** The length of the one accepted form without its values. */
+  private static final int FRAME_LENGTH = ("{\"" + String.join("\":,\"", NAMES) + "\":}").length();
+
+  /**
+   * Matches each escape, and a surrogate pair as a whole. The group is set for those that jsonb
+   * cannot store, which are {@code U+0000} and an unpaired surrogate.
+   */
+  private static final Pattern ESCAPE =
+      Pattern.compile("(?i)\\\\(?:ud[89ab]..\\\\ud[c-f]..|(u0000|ud[89a-f])|.)");
+
   /** Parses a message's content. Empty if the text is not an event in this form; never throws. */
   static Optional<MessageRow> read(String text) {
     try {
-      MessageRow row = cut(text);
-      return row.isComplete() && JsonEscapes.areOfJsonb(text) ? Optional.of(row) : Optional.empty();
+      Map<String, String> members = JsonReader.slices(text, MAX_DEPTH);
+      List<String> values = List.copyOf(members.values());
+      // Whitespace, a repeated member or an escape in a name would make the text longer.
+      if (!List.copyOf(members.keySet()).equals(NAMES)
+          || text.length() != FRAME_LENGTH + values.stream().mapToInt(String::length).sum()) {
+        return Optional.empty();
+      }
+      MessageRow row = of(values);
+      return row.isComplete() && hasOnlyEscapesOfJsonb(text) ? Optional.of(row) : Optional.empty();
     } catch (JsonSyntaxException e) {
       return Optional.empty();
     }
   }
 
-  private static MessageRow cut(String text) throws JsonSyntaxException {
-    JsonCursor json = new JsonCursor(text, MAX_DEPTH);
-    json.expect("{\"id\":");
-    String id = json.readString();
-    json.expect(",\"aggregate_type\":");
-    String aggregateType = json.readString();
-    json.expect(",\"aggregate_id\":");
-    String aggregateId = json.readString();
-    json.expect(",\"event_type\":");
-    String eventType = json.readString();
-    json.expect(",\"headers\":");
-    String headers = json.slice();
-    json.expect(",\"payload\":");
-    String payload = json.slice();
-    json.expect("}");
-    json.expectEnd();
-    return new MessageRow(id, aggregateType, aggregateId, eventType, headers, payload);
+  private static MessageRow of(List<String> values) throws JsonSyntaxException {
+    return new MessageRow(
+        JsonReader.unquote(values.get(0)),
+        JsonReader.unquote(values.get(1)),
+        JsonReader.unquote(values.get(2)),
+        JsonReader.unquote(values.get(3)),
+        values.get(4),
+        values.get(5));
+  }
+
+  private static boolean hasOnlyEscapesOfJsonb(String json) {
+    return !json.contains("\\u")
+        || ESCAPE.matcher(json).results().allMatch(escape -> escape.start(1) < 0);
   }
 
   /**

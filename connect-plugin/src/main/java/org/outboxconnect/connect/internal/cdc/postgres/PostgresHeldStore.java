@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.store.HeldState;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
+import org.outboxconnect.records.internal.header.JsonStrings;
 
 /**
  * Calls the SQL functions for the table {@code outbox_held} of one installation, which is a schema
@@ -138,13 +139,13 @@ record PostgresHeldStore(CdcConnection database, String installation, String slo
     if (row.commitMicros() != 0) {
       json.append(",\"micros\":").append(row.commitMicros());
     }
-    JsonText.string(json.append(",\"table_name\":"), row.table());
-    JsonText.string(json.append(",\"topic\":"), row.topic());
-    JsonText.string(json.append(",\"state\":"), nameOf(row.reason().state()));
-    JsonText.string(json.append(",\"reason\":"), row.reason().rule());
-    JsonText.array(json.append(",\"names\":"), row.columns().names());
-    JsonText.array(json.append(",\"types\":"), row.columns().types());
-    JsonText.array(json.append(",\"texts\":"), row.columns().texts()).append('}');
+    JsonStrings.string(json.append(",\"table_name\":"), row.table());
+    JsonStrings.string(json.append(",\"topic\":"), row.topic());
+    JsonStrings.string(json.append(",\"state\":"), nameOf(row.reason().state()));
+    JsonStrings.string(json.append(",\"reason\":"), row.reason().rule());
+    JsonStrings.array(json.append(",\"names\":"), row.columns().names());
+    JsonStrings.array(json.append(",\"types\":"), row.columns().types());
+    JsonStrings.array(json.append(",\"texts\":"), row.columns().texts()).append('}');
   }
 
   @Override

@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.postgresql.internal.replication.Standbys;
+import org.outboxconnect.records.internal.header.JsonStrings;
 import org.outboxconnect.smt.internal.row.CapturedRow;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,7 +69,7 @@ public final class QuarantinedEvents {
     StringBuilder json = new StringBuilder();
     for (var column : List.of(AGGREGATE_TYPE, AGGREGATE_ID, EVENT_TYPE, PAYLOAD, HEADERS)) {
       json.append(json.isEmpty() ? '{' : ',').append('"').append(column).append("\":");
-      JsonText.string(json, row.textIfAny(column));
+      JsonStrings.string(json, row.textIfAny(column));
     }
     String event = json.append('}').toString();
     List<String> installations = DatabaseCheck.of(database, config).activeInstallations();

@@ -3,7 +3,6 @@ package org.outboxconnect.records.internal.header;
 import static java.util.Objects.requireNonNullElse;
 
 import java.util.Base64;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -32,26 +31,12 @@ public final class Envelopes {
    */
   public static @Nullable Envelope read(PayloadFormat marked, @Nullable String column) {
     try {
-      return column != null && Envelope.isIn(marked, column) ? parse(members(column)) : null;
+      return column != null && Envelope.isIn(marked, column)
+          ? parse(JsonReader.slices(column, JsonReader.MAX_DEPTH))
+          : null;
     } catch (JsonSyntaxException | IllegalArgumentException malformed) {
       return null;
     }
-  }
-
-  private static Map<String, String> members(String column) throws JsonSyntaxException {
-    Map<String, String> members = new HashMap<>();
-    JsonCursor json = new JsonCursor(column);
-    json.expect('{');
-    do {
-      json.skipBlanks();
-      String name = json.readString();
-      json.skipColon();
-      members.put(name, json.slice());
-    } while (skips(json, ','));
-    json.expect('}');
-    json.skipBlanks();
-    json.expectEnd();
-    return members;
   }
 
   private static @Nullable Envelope parse(Map<String, String> members) throws JsonSyntaxException {
@@ -96,35 +81,21 @@ public final class Envelopes {
    * @throws IllegalArgumentException if the array or a header in it is malformed
    */
   public static void forEachHeader(String list, BiConsumer<String, byte @Nullable []> action) {
-    JsonCursor json = new JsonCursor(list);
     try {
-      json.expect('[');
-      for (boolean more = !skips(json, ']'); more; more = skips(json, ',') || !skips(json, ']')) {
-        json.expect('[');
-        json.skipBlanks();
-        String name = json.readString();
-        String value = skips(json, ',') ? text(json.slice()) : null;
-        if (!skips(json, ']') || HeaderNames.isHalved(name)) {
-          throw new IllegalArgumentException("A header is malformed");
-        }
-        action.accept(name, value == null ? null : Base64.getDecoder().decode(value));
-      }
+      JsonReader.pairs(
+          list,
+          (name, value) -> {
+            if (HeaderNames.isHalved(name)) {
+              throw new IllegalArgumentException("A header is malformed");
+            }
+            action.accept(name, value == null ? null : Base64.getDecoder().decode(value));
+          });
     } catch (JsonSyntaxException e) {
       throw new IllegalArgumentException("The headers are malformed", e);
     }
   }
 
-  private static boolean skips(JsonCursor json, char wanted) throws JsonSyntaxException {
-    json.skipBlanks();
-    boolean isNext = json.peek() == wanted;
-    if (isNext) {
-      json.expect(wanted);
-      json.skipBlanks();
-    }
-    return isNext;
-  }
-
   private static @Nullable String text(@Nullable String json) throws JsonSyntaxException {
-    return json == null || json.equals(NULL) ? null : new JsonCursor(json).readString();
+    return json == null || json.equals(NULL) ? null : JsonReader.unquote(json);
   }
 }

@@ -154,7 +154,7 @@ public final class HeaderSet {
     }
     @Nullable String[] found = {null};
     try {
-      JsonMembers.read(
+      JsonReader.members(
           headers,
           (name, value) -> {
             if (name.equals(wanted)) {
@@ -211,13 +211,13 @@ public final class HeaderSet {
         || (name.equals(HeaderNames.TRACESTATE) && texts.get(HeaderNames.TRACEPARENT) != null);
   }
 
-  private static void readMembers(OutboxRow row, JsonMembers.Sink sink) {
+  private static void readMembers(OutboxRow row, JsonReader.Sink sink) {
     String json = row.nullableText(Column.HEADERS);
     if (json == null) {
       return;
     }
     try {
-      JsonMembers.read(json, sink);
+      JsonReader.members(json, sink);
     } catch (JsonSyntaxException e) {
       throw new InvalidHeadersException(
           Column.HEADERS, row, "contains " + e.getMessage(), "change the column's type to jsonb");

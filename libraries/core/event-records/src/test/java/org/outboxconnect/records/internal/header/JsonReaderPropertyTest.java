@@ -2,7 +2,7 @@ package org.outboxconnect.records.internal.header;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.outboxconnect.records.internal.header.JsonMembersTest.members;
+import static org.outboxconnect.records.internal.header.JsonReaderTest.members;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.LinkedHashMap;
@@ -18,8 +18,8 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.Tuple;
 import org.outboxconnect.testing.JsonTexts;
 
-/** Compares our scanner with Jackson on documents that nobody thought of. */
-class JsonMembersPropertyTest {
+/** Compares the members with Jackson's tree on documents that nobody thought of. */
+class JsonReaderPropertyTest {
 
   @Property(
       edgeCases = EdgeCasesMode.NONE,
@@ -84,7 +84,7 @@ class JsonMembersPropertyTest {
   @Provide
   Arbitrary<String> texts() {
     return Arbitraries.oneOf(
-        Arbitraries.strings().ofMaxLength(8).filter(JsonMembersPropertyTest::isUnicode),
+        Arbitraries.strings().ofMaxLength(8).filter(JsonReaderPropertyTest::isUnicode),
         Arbitraries.strings().withChars("\"\\/\b\n\t\u0000\u001f\u007fuä").ofMaxLength(8));
   }
 
