@@ -74,7 +74,11 @@ public final class JsonReader {
    *     already received the members that precede the error.
    */
   static void members(String text, Sink sink) throws JsonSyntaxException {
-    read(text, json -> json.readMembers(sink));
+    if (PlainMembers.matches(text)) {
+      PlainMembers.split(text, sink);
+    } else {
+      read(text, json -> json.readMembers(sink));
+    }
   }
 
   /**

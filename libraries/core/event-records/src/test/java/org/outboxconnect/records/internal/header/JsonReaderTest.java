@@ -64,6 +64,33 @@ class JsonReaderTest {
   }
 
   @Test
+  void should_agree_with_the_parser_when_any_character_of_plain_headers_changes() {
+    String plain = "{\"a\": \"b, c\", \"\": \"\", \"a\": \"ä🚀}\"}";
+    assertThat(PlainMembers.matches(plain)).isTrue();
+
+    for (int at = 0; at < plain.length(); at++) {
+      for (String letter : List.of("", "\"", "\\", "\n", " ", ",", ":", "{", "}", "x")) {
+        for (int removed = 0; removed < 2; removed++) {
+          String text = plain.substring(0, at) + letter + plain.substring(at + removed);
+
+          // A leading space sends a text to the parser.
+          assertThat(outcome(text)).as(text).isEqualTo(outcome(" " + text));
+        }
+      }
+    }
+  }
+
+  private static List<String> outcome(String text) {
+    List<String> members = new ArrayList<>();
+    try {
+      JsonReader.members(text, (name, value) -> members.add(name + "=" + value));
+      return members;
+    } catch (JsonSyntaxException invalid) {
+      return List.of("invalid");
+    }
+  }
+
+  @Test
   void should_refuse_a_value_when_it_is_nested_beyond_the_limit() {
     int levels = JsonReader.MAX_DEPTH + 1;
 
