@@ -1,10 +1,10 @@
 package org.outboxconnect.monitor.internal.config;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
+import java.io.StringWriter;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.file.FileTrouble;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.api.YamlUnicodeReader;
 import org.snakeyaml.engine.v2.api.lowlevel.Parse;
 import org.snakeyaml.engine.v2.events.AliasEvent;
 import org.snakeyaml.engine.v2.events.CollectionStartEvent;
@@ -74,9 +75,14 @@ final class YamlFile {
       if (bytes.length > MAX_BYTES) {
         throw invalid("at most 1 MiB", "more", "check the path");
       }
-      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+      StringWriter text = new StringWriter();
+      new YamlUnicodeReader(new ByteArrayInputStream(bytes)).transferTo(text);
+      return text.toString();
     } catch (CharacterCodingException binary) {
-      throw invalid("UTF-8 text", "another encoding", "check the path, and save the file as UTF-8");
+      throw invalid(
+          "UTF-8, or UTF-16 with a byte order mark",
+          "another encoding",
+          "check the path, and save the file as UTF-8");
     } catch (IOException failure) {
       throw invalid(
           "a readable file", FileTrouble.whenReading(failure), "check the path and permissions");
@@ -103,6 +109,7 @@ final class YamlFile {
     }
   }
 
+  /** Enforces the limits that the loader has no setting for, before it builds anything. */
   private void requirePlain(Iterable<Event> events) {
     int depth = 0;
     int documents = 0;

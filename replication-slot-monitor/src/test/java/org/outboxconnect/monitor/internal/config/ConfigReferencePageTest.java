@@ -64,7 +64,7 @@ class ConfigReferencePageTest {
       starting at 0. Unknown keys and unknown `OUTBOX_MONITOR_` variables are errors. `--url` cannot be combined with
       `servers` in the file, nor `--connect` with `connect-clusters`.
 
-      The file may have 1 MiB, 20 levels and 10,000 keys and values, but no anchors or tags.
+      The file may have 1 MiB, 20 levels and 10,000 keys and values, but no anchors or tags. Its encoding is UTF-8, or UTF-16 with a byte order mark.
       `--check-config` reports all problems, including unreadable secret files and an unwritable history directory.
 
       A duration is a number with `ms`, `s`, `m`, `h` or `d`, several of them as in `1h30m`, or ISO 8601. A size is in bytes, or a number with `kB`, `MB`,

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
@@ -84,6 +86,15 @@ class HostileYamlTest {
     LoadSettings settings = LoadSettings.builder().setMaxAliasesForCollections(100).build();
 
     assertThat(new Load(settings).loadFromString(bomb())).isInstanceOf(Map.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+  void should_read_a_file_with_a_byte_order_mark_and_windows_line_ends(Charset charset)
+      throws IOException {
+    Path file = Files.writeString(folder.resolve("a.yaml"), "\uFEFFa: ä\r\nb: c\r\n", charset);
+
+    assertThat(YamlFile.read(file)).isEqualTo(Map.of("a", "ä", "b", "c"));
   }
 
   @Test
