@@ -1,11 +1,12 @@
 package org.outboxconnect.operations.config;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -45,7 +46,8 @@ record ConnectorFile(
   }
 
   static ConnectorFile parse(String json) {
-    try (JsonParser parser = JSON.createParser(json.replaceFirst("^\\x{FEFF}", ""))) {
+    // Jackson skips a byte order mark only when it reads bytes.
+    try (JsonParser parser = JSON.createParser(json.getBytes(UTF_8))) {
       return new Reader(parser).document();
     } catch (JsonProcessingException e) {
       String place =
@@ -55,8 +57,8 @@ record ConnectorFile(
                   .formatted(e.getLocation().getLineNr(), e.getLocation().getColumnNr());
       throw new UnreadableConnectorException(
           "Cannot read the connector: invalid JSON at " + place, FORM);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e); // Reading from a string cannot cause an I/O error.
+    } catch (IOException undecodable) {
+      throw new UnreadableConnectorException("Cannot read the connector: it is not text", FORM);
     }
   }
 

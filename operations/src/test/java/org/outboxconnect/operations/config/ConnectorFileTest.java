@@ -28,6 +28,11 @@ class ConnectorFileTest {
   }
 
   @Test
+  void should_skip_a_byte_order_mark() {
+    assertThat(ConnectorFile.parse("\uFEFF{\"a\": \"ä\"}\r\n").config()).containsEntry("a", "ä");
+  }
+
+  @Test
   void should_read_the_settings_when_the_config_stands_alone() {
     ConnectorFile file = ConnectorFile.parse("{\"name\": \"n\", \"a\": \"1\"}");
 

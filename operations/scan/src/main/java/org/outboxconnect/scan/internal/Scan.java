@@ -3,6 +3,7 @@ package org.outboxconnect.scan.internal;
 import static java.util.Objects.requireNonNull;
 
 import java.io.IOException;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,6 +56,8 @@ public record Scan(
             PatternReader.read(file.getKey(), language, text, program);
           }
         }
+      } catch (CharacterCodingException malformed) {
+        tree.skipped.put(file.getKey(), "it is not UTF-8, or UTF-16 with a byte order mark");
       } catch (IOException | StackOverflowError unreadable) {
         tree.skipped.put(file.getKey(), "it is not readable, or is nested too deeply");
       }

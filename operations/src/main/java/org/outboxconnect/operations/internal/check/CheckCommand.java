@@ -35,7 +35,7 @@ public final class CheckCommand extends Subcommand {
       arity = "1..*",
       paramLabel = "FILE",
       description =
-          "Connector JSON, properties or Strimzi YAML. Several connectors are also checked against each other. Each file may have up to 4 MiB, 100,000 keys and values, and 200 connectors of 1,000 keys each. A setting may list 1,000 entries. The encoding is UTF-8, UTF-16 with a byte order mark, or Latin-1. Other documents are skipped.")
+          "Connector JSON, properties or Strimzi YAML. Several connectors are also checked against each other. Each file may have up to 4 MiB, 100,000 keys and values, and 200 connectors of 1,000 keys each. A setting may list 1,000 entries. The encoding is UTF-8, or UTF-16 with a byte order mark. Other documents are skipped.")
   private List<Path> files = new ArrayList<>();
 
   @Option(

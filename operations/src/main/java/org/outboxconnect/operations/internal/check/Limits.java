@@ -1,5 +1,7 @@
 package org.outboxconnect.operations.internal.check;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
@@ -32,7 +34,7 @@ final class Limits {
 
   /** Refuses JSON with too many items or too long a list, without building a tree. */
   static void require(String file, String json) {
-    try (JsonParser parser = JSON.createParser(json)) {
+    try (JsonParser parser = JSON.createParser(json.getBytes(UTF_8))) {
       for (int items = 1; parser.nextToken() != null; items++) {
         requireFewItems(file, items);
         if (parser.hasToken(JsonToken.VALUE_STRING) && commas(parser.getText()) >= MAX_ENTRIES) {

@@ -1,16 +1,17 @@
 package org.outboxconnect.operations.internal.cli;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
+import java.io.StringWriter;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import org.outboxconnect.contract.internal.Utf8;
+import org.snakeyaml.engine.v2.api.YamlUnicodeReader;
 
-/** Reads text files in the encodings and with the line endings that editors commonly use. */
+/** Reads the text files that commands take as input. */
 public final class TextFile {
 
   /** The size limit of an input file. */
@@ -19,19 +20,35 @@ public final class TextFile {
   private TextFile() {}
 
   /**
-   * Reads a text file. It is decoded as UTF-16 if it starts with that encoding's byte order mark,
-   * as UTF-8 if it is valid UTF-8, and as Latin-1 in all other cases. Line endings are converted to
-   * line feeds. A hyphen as the path stands for standard input.
+   * Reads a file in UTF-8, or in the Unicode encoding that its byte order mark names. Line endings
+   * are converted to line feeds. A hyphen as the path stands for standard input.
    *
-   * @throws CommandException if the file is unreadable or too large
+   * @throws CommandException if the file is unreadable, too large or in another encoding
    */
   public static String read(Path file) {
-    return text(bytes(file));
+    return text(file.toString(), bytes(file));
   }
 
-  /** Decodes a file's bytes as {@link #read} does. */
-  public static String text(byte[] bytes) {
-    return decode(bytes).replaceFirst("^\uFEFF", "").replaceAll("\r\n?", "\n");
+  /** Decodes bytes as {@link #read} does. The name tells the user which input is wrong. */
+  public static String text(String name, byte[] bytes) {
+    try {
+      return decode(bytes);
+    } catch (IOException malformed) {
+      throw CommandException.usage(
+          "[%s] is not UTF-8, or UTF-16 with a byte order mark".formatted(name),
+          "save it as UTF-8");
+    }
+  }
+
+  /**
+   * Decodes bytes as {@link #read} does. SnakeYAML's reader only decodes, so it suits any text.
+   *
+   * @throws CharacterCodingException if the bytes are in another encoding
+   */
+  public static String decode(byte[] bytes) throws IOException {
+    StringWriter text = new StringWriter();
+    new YamlUnicodeReader(new ByteArrayInputStream(bytes)).transferTo(text);
+    return text.toString().replaceAll("\r\n?", "\n");
   }
 
   /**
@@ -53,14 +70,5 @@ public final class TextFile {
       throw CommandException.usage(
           "Cannot read [%s]: %s".formatted(file, reason), "check the path and its permissions");
     }
-  }
-
-  private static String decode(byte[] bytes) {
-    int mark = bytes.length < 2 ? 0 : Short.toUnsignedInt(ByteBuffer.wrap(bytes).getShort());
-    String text =
-        mark == 0xFEFF || mark == 0xFFFE
-            ? new String(bytes, StandardCharsets.UTF_16)
-            : Utf8.decode(bytes);
-    return text == null ? new String(bytes, StandardCharsets.ISO_8859_1) : text;
   }
 }

@@ -92,7 +92,7 @@ public final class ScanCommand extends Subcommand {
   }
 
   private static String read(Path file) throws IOException {
-    return TextFile.text(Files.readAllBytes(file));
+    return TextFile.decode(Files.readAllBytes(file));
   }
 
   private void print(Scan scan, Output output) {

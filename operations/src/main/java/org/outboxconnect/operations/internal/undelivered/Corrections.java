@@ -176,7 +176,7 @@ final class Corrections {
     } else if (format == PayloadFormat.BYTES) {
       return PayloadFormat.encode(value);
     }
-    String text = TextFile.text(value);
+    String text = TextFile.text("--payload-file", value);
     if (parse(text).isMissingNode()) {
       throw refused("The corrected payload is not JSON", "give one JSON value");
     }

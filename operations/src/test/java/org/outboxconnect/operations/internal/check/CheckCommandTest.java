@@ -1,5 +1,6 @@
 package org.outboxconnect.operations.internal.check;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
 import org.outboxconnect.operations.internal.cli.Json;
@@ -140,6 +142,17 @@ class CheckCommandTest {
     assertThat(result.text())
         .hasLineCount(1)
         .contains(name, expected, "[Hint: ")
+        .doesNotContain("hunter2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a.json", "a.yaml", "a.properties"})
+  void should_name_the_file_and_the_encoding_when_it_is_latin_1(String name) throws IOException {
+    Path file = Files.writeString(folder.resolve(name), "password=hunter2ä\n", ISO_8859_1);
+
+    assertThat(Ctl.PLAIN.run("config", "check", file.toString()).exits(2).text())
+        .hasLineCount(1)
+        .contains(name, "is not UTF-8", "[Hint: save it as UTF-8]")
         .doesNotContain("hunter2");
   }
 

@@ -1,5 +1,6 @@
 package org.outboxconnect.operations.internal.scan;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -113,6 +114,14 @@ class ScanTest {
             "Declared: deploy/",
             "detects duplicates: shop/Orders.java:62")
         .contains("## Cleanup\n\n**Not determined", "## Alerting\n\n**Not determined");
+  }
+
+  @Test
+  void should_warn_when_a_source_is_latin_1() throws IOException {
+    Files.writeString(tree.resolve("Old.java"), "class Old {} // ä\n", ISO_8859_1);
+
+    assertThat(Ctl.PLAIN.run("scan", tree.toString()).exits(1).text())
+        .contains("Old.java was not scanned: it is not UTF-8");
   }
 
   @Test
