@@ -60,12 +60,6 @@ public final class JsonbText {
    *     value
    */
   public static long renderedBytes(String json) throws EventFault {
-    long quick = JsonbScan.renderedBytes(json);
-    return quick == JsonbScan.UNSURE ? read(json) : quick;
-  }
-
-  /** Measures the text with Jackson's parser, which is slower but can report what is wrong. */
-  static long read(String json) throws EventFault {
     try (JsonParser parser = JSON.createParser(json)) {
       long bytes = new JsonbText(parser).readDocument();
       refuseRawHalves(json);
