@@ -30,7 +30,7 @@ import org.outboxconnect.storeadmin.internal.StoreUrl;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
 import software.amazon.awssdk.services.dynamodb.model.TransactWriteItemsRequest;
 
-/** Loaded once per version of the stores, so it may only use released API. */
+/** Loaded once per version of the stores, so it may only use what all of them have. */
 public final class StoreAdapter implements Store {
 
   private static final String CONSUMER = "billing/eu";
@@ -52,10 +52,14 @@ public final class StoreAdapter implements Store {
   @Override
   public AutoCloseable relay(
       String url, String bootstrapServers, String name, Map<String, String> settings) {
-    StoreUrl store = withLogin(url);
+    // No StoreUrl here: main() runs without ReleasedClassLoader, which maps that class's package.
+    boolean isSql = url.startsWith("jdbc:");
     OutboxRelay.Builder relay =
         OutboxRelay.builder()
-            .url(url, store.user(), store.password())
+            .url(
+                url,
+                isSql ? SqlDatabaseServer.USER : null,
+                isSql ? SqlDatabaseServer.PASSWORD : null)
             .kafka(Map.of("bootstrap.servers", bootstrapServers))
             .instanceName(name);
     settings.forEach(relay::setting);
