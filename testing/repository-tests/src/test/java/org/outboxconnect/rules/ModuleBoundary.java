@@ -64,7 +64,11 @@ record ModuleBoundary(String module, String own, List<String> known) {
               JACKSON,
               "org.junit.jupiter.api.."),
           of("libraries/core/event-contract", CONTRACT),
-          of("libraries/core/event-records", RECORDS, "org.apache.kafka.common.config.."),
+          of(
+              "libraries/core/event-records",
+              RECORDS,
+              "org.apache.kafka.common.config..",
+              "com.fasterxml.jackson.core.."),
           // Neither Kafka Connect nor SQL; see CodeRulesTest.
           of(
               "libraries/relay",
