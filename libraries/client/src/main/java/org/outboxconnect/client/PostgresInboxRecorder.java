@@ -33,17 +33,10 @@ final class PostgresInboxRecorder implements InboxRecorder {
   // function first tries a plain insert of the sorted IDs, without ON CONFLICT. The plain insert
   // costs one subtransaction per call. If it fails on a duplicate, it also leaves dead rows for the
   // IDs that sort before the duplicate.
-  //
-  // The CTE needs_key makes the statement fail if the table lacks its primary key. The CTE inserts
-  // no rows, but its ON CONFLICT clause requires the key. This check is needed because the database
-  // may still have the version of inbox_record from migration V5, which does not check for the key.
-  // Without the key, the plain insert would accept every duplicate as a new message.
   private static final InboxChecks.Sql LIST_SQL =
       InboxChecks.Sql.of(
-          """
-          WITH needs_key AS (INSERT INTO inbox (consumer, message_id) SELECT NULL, NULL WHERE false %s)
-          SELECT %%s, ARRAY(SELECT * FROM inbox_record(?::text, ?::uuid[])), %s"""
-              .formatted(ON_CONFLICT, PostgresBackend.DURABLE_COMMIT));
+          "SELECT %s, ARRAY(SELECT * FROM inbox_record(?::text, ?::uuid[])), "
+              + PostgresBackend.DURABLE_COMMIT);
 
   private final String consumer;
   private final InboxSchema schema;
@@ -123,9 +116,7 @@ final class PostgresInboxRecorder implements InboxRecorder {
         if (duplicates.length == 0) {
           checks.verify(connection, row, what);
         } else {
-          // Check the table's indexes before trusting the result. The version of inbox_record from
-          // migration V5 reports a conflict on any unique index as a duplicate, so an additional
-          // unique index could make a new message look like a duplicate.
+          // A defect of the table could make a new message look like a duplicate.
           checks.check(connection, what);
         }
         for (Object duplicate : duplicates) {

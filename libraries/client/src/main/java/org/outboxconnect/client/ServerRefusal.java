@@ -90,9 +90,7 @@ final class ServerRefusal {
     }
     if (firstBinary != NO_EVENT && refusal.is("23514", "outbox_headers_not_reserved")) {
       return refusal.unsupportedPayload(
-          firstBinary,
-          "its schema is older than V11",
-          "run the migrations in " + call.migrations());
+          firstBinary, "its schema is too old", "run the migrations in " + call.migrations());
     }
     return explain(e, call);
   }
@@ -145,7 +143,7 @@ final class ServerRefusal {
                 call.what(),
                 topic,
                 acceptsNone
-                    ? "its schema is older than V18, or it has no suitable relay"
+                    ? "it has no suitable relay, or its schema is too old"
                     : "its relay does not list it",
                 state,
                 ROLL_BACK),

@@ -78,7 +78,7 @@ class BinaryPayloadIT {
       throws SQLException {
     List<SchemaScripts.Script> scripts = SchemaScripts.OUTBOX.scripts();
     run(scripts.subList(0, 4));
-    assertUnsupported("older than V11", "run the migrations");
+    assertUnsupported("schema is too old", "run the migrations");
 
     run(scripts.subList(4, scripts.size()));
     assertUnsupported("SQLSTATE 0A000", "OutboxConverter");

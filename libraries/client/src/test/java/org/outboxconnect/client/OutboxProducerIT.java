@@ -169,7 +169,7 @@ class OutboxProducerIT {
 
     try (Connection connection = released.begin()) {
       assertThatThrownBy(producerOn(connection).send(new ProducerRecord<>("orders", "x"))::get)
-          .hasMessageContaining("older than V18");
+          .hasMessageContaining("schema is too old");
     }
   }
 }

@@ -289,8 +289,8 @@ public final class InboxConsumer implements AutoCloseable {
     /**
      * Makes the consumer redrive the dead letters of its assigned partitions at this interval. It
      * skips the dead letters that are unreadable, and those whose last attempt crashed the process.
-     * An idle consumer checks every 10 seconds whether a redrive is due. This setting needs inbox
-     * migration V6, and Kafka's READ permission on the dead-letter topic.
+     * An idle consumer checks every 10 seconds whether a redrive is due. This setting needs Kafka's
+     * READ permission on the dead-letter topic.
      */
     public Builder redriveEvery(Duration interval) {
       options.redriveInterval = positive(interval, "redriveEvery");

@@ -179,9 +179,9 @@ public final class InboxPruner {
     private Builder() {}
 
     /**
-     * Sets the database that holds the inbox. Required. The inbox needs the migrations up to V4.
-     * The role needs SELECT, UPDATE and DELETE on {@code inbox} and {@code inbox_parked}, and if
-     * the inbox table is partitioned, the role must own it.
+     * Sets the database that holds the inbox. Required. The role needs SELECT, UPDATE and DELETE on
+     * {@code inbox} and {@code inbox_parked}, and if the inbox table is partitioned, the role must
+     * own it.
      */
     public Builder dataSource(DataSource inboxDatabase) {
       this.dataSource = requireNonNull(inboxDatabase, "dataSource");

@@ -136,8 +136,7 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
    * parked event, waits for its topic, or was moved out of the slot by {@code outboxctl spill}.
    */
   void readHeld(BiConsumer<UUID, Boolean> sink) throws SQLException {
-    if (database.hasOur("outbox_held")
-        && database.holds("SELECT pg_relation_size('outbox_held') > 0")) {
+    if (database.holds("SELECT pg_relation_size('outbox_held') > 0")) {
       database
           .query(
               "SELECT event_id, state = 'parked' FROM outbox_held WHERE outbox_table = ?::regclass",

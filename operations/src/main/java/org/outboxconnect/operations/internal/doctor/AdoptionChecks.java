@@ -15,17 +15,7 @@ record AdoptionChecks(PostgresDatabase database, Report report) {
       "SELECT (pg_identify_object('pg_class'::regclass, source_table, 0)).identity AS name, * FROM outbox_check_adoptions()";
 
   void run() throws Exception {
-    if (!database.hasOur("outbox_adoptions")
-        || !database.holds("SELECT true FROM outbox_adoptions")) {
-      return;
-    }
-    if (database.holds("SELECT to_regprocedure('outbox_check_adoptions()') IS NULL")) {
-      report.warn(
-          "schema-outdated",
-          database.url().database(),
-          "Tables were adopted without a check of their constraints, and this schema version cannot examine them",
-          "Events of those tables can be lost without a report",
-          "run `outboxctl install`, and then doctor again");
+    if (!database.holds("SELECT true FROM outbox_adoptions")) {
       return;
     }
     report.ifPermitted("Adopted tables", () -> database.query(FINDINGS, this::finding));

@@ -21,6 +21,7 @@ import org.outboxconnect.operations.internal.server.ServerRisks;
 import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.operations.internal.server.StandbySlots;
 import org.outboxconnect.schema.internal.OutboxProblem;
+import org.outboxconnect.schema.internal.SchemaPart;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.storeadmin.Finding;
 
@@ -72,7 +73,16 @@ final class DatabaseChecks {
 
   List<Outbox> run() throws Exception {
     database.requirePrimary();
-    if (database.locate("outbox_registry").isEmpty()) {
+    String home = new PostgresAdmin(database).home().orElse(null);
+    if (home != null && SchemaPart.OUTBOX.isTooOld(database.connection(), home)) {
+      report.error(
+          "schema-outdated",
+          database.url().database(),
+          SchemaPart.OUTBOX.tooOld(home),
+          "The relays of this release deliver no events, and the outbox cannot be checked",
+          SchemaPart.OUTBOX.upgradeHint());
+      return List.of();
+    } else if (home == null || database.locate("outbox_registry").isEmpty()) {
       new NoRegistryChecks(context, database, report).run();
       return List.of();
     }
@@ -82,16 +92,10 @@ final class DatabaseChecks {
     // is missing.
     hardening.systemViews();
     List<Outbox> outboxes = Registry.all(database);
-    // The next two checks need the function outbox_installed_objects(), which old schema versions
-    // lack. Every schema version that has the table outbox_bookmarks also has that function, so the
-    // table shows whether the checks can run.
-    if (database.locate("outbox_bookmarks").isPresent()) {
-      List<String> tables = outboxes.stream().map(Outbox::table).toList();
-      report.ifPermitted("Row-level security", () -> hardening.rowSecurity(tables));
-      report.ifPermitted("Unused space", () -> new SpaceChecks(database, report).run(tables));
-    }
+    List<String> tables = outboxes.stream().map(Outbox::table).toList();
+    report.ifPermitted("Row-level security", () -> hardening.rowSecurity(tables));
+    report.ifPermitted("Unused space", () -> new SpaceChecks(database, report).run(tables));
     new OneTableChecks(context, report).runBesideInstallation();
-    String home = Registry.home(database);
     for (String other : database.schemasWith("outbox_registry")) {
       if (!database.holds("SELECT quote_ident(?) = ?", other, home)) {
         report.unchecked(
@@ -133,12 +137,8 @@ final class DatabaseChecks {
       ServerRisks.of(database, slots).forEach(report::add);
       report.omitTrends();
     }
-    if (database.qualify("outbox_spills") != null) {
-      report.ifPermitted("The schedule of outboxctl spill", () -> spills(outboxes));
-    }
-    if (database.qualify("outbox_copy_times") != null) {
-      report.ifPermitted("The setting of --copy-after", () -> adviseCopies(outboxes));
-    }
+    report.ifPermitted("The schedule of outboxctl spill", () -> spills(outboxes));
+    report.ifPermitted("The setting of --copy-after", () -> adviseCopies(outboxes));
     new GrantChecks(database, report).run(outboxes);
     new AdoptionChecks(database, report).run();
     report.ifPermitted(
@@ -166,8 +166,7 @@ final class DatabaseChecks {
     for (Finding found : List.copyOf(findings)) {
       if (found.rule().equals(FindingKind.STANDBY_BLOCKS_COMMITS.rule()) && !report.isProduction) {
         // Without --production, report a standby that blocks commits only as advice, which does not
-        // affect the exit code. The reason is compatibility: a setup that gets the exit code 0 from
-        // an earlier release of outboxctl doctor should get 0 from this release too.
+        // affect the exit code.
         findings.remove(found);
         report.adviseOfAlert(found);
       }

@@ -129,7 +129,7 @@ public final class DoctorCommand extends Subcommand {
   /**
    * Evaluates the rules with which the monitor raises alerts, and reports the problems that this
    * command's own checks have not found. These problems are reported as advice, which does not
-   * affect the exit code. This keeps the exit code compatible with earlier releases.
+   * affect the exit code.
    */
   private void advise(Context context, Report report, List<String> tables) {
     if (tables.isEmpty()) {

@@ -58,14 +58,6 @@ record ProductionChecks(Context context, Report report) {
           "A stalled slot can fill the disk, which stops the database",
           step(1));
     }
-    if (hasSlot && database.qualify("outbox_copies") == null) {
-      report.warn(
-          "schema-outdated",
-          name,
-          "The outbox has no safety copies",
-          "A long outage can lose transient events",
-          "run `outboxctl install`");
-    }
     if (!database.holds(HAS_STANDBY)) {
       report.warn(
           "no-standby",

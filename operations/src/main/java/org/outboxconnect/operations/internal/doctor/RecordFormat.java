@@ -55,8 +55,7 @@ record RecordFormat(Context context, Report report, Relay relay) {
 
   private boolean hasAdoption() throws SQLException {
     for (Outbox state : relay.outboxes()) {
-      if (context.database().hasOur("outbox_adoptions")
-          && context.database().holds(ADOPTED, state.table())) {
+      if (context.database().holds(ADOPTED, state.table())) {
         return true;
       }
     }

@@ -6,7 +6,6 @@ import java.util.List;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Registry;
-import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 
 /**
  * Finds outdated write functions. The write functions of an outbox, such as {@code outbox_write},
@@ -32,12 +31,6 @@ record WriterChecks(PostgresDatabase database, Report report) {
   private static final String DENIED = "42501";
 
   void run(List<Outbox> outboxes) throws SQLException {
-    if (new PostgresAdmin(database).isOutdated()) {
-      // Skip the check for an outdated schema. The upgrade regenerates the write functions anyway.
-      // Also, the outbox_generate_writers of an older schema runs DDL even if nothing changes, so
-      // the check would report every outbox as outdated.
-      return;
-    }
     for (String outbox : outboxes.stream().map(Outbox::table).toList()) {
       try {
         generateReadOnly(outbox);

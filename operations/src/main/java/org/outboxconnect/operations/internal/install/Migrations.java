@@ -156,19 +156,6 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     return installed >= 7;
   }
 
-  /**
-   * Whether the installed version has an inventory, which is a function such as {@code
-   * outbox_installed_objects()} that lists the objects of the installation.
-   */
-  boolean hasInventory() {
-    return installed > SchemaPart.of(part).markers().size();
-  }
-
-  /** Whether the installed version has everything that {@code uninstall} uses. */
-  boolean canBeRemoved() {
-    return installed >= (part == SchemaScripts.INBOX ? 3 : 23);
-  }
-
   boolean isCurrent() {
     return installed == part.scripts().size();
   }

@@ -358,8 +358,7 @@ final class Removal {
         SchemaPart.of(migrations.part()).history().created().stream()
             .map(SchemaObject::name)
             .collect(Collectors.joining(","));
-    String later =
-        migrations.hasInventory() ? OF_LATER_RELEASES.formatted(migrations.name(), names) : "";
+    String later = OF_LATER_RELEASES.formatted(migrations.name(), names);
     return migrations.namesakes(database).ours().stream()
         .filter(object -> object.isRoutine() || object.isTableOrView())
         .map(

@@ -26,6 +26,7 @@ import org.outboxconnect.operations.internal.server.Readers;
 import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.schema.internal.SchemaPart;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -93,14 +94,14 @@ public final class UninstallCommand extends Subcommand {
     adoption.resolve(context.database(), inboxOnly || discard);
     Migrations migrations =
         Migrations.find(context, inboxOnly ? SchemaScripts.INBOX : SchemaScripts.OUTBOX);
+    SchemaPart part = SchemaPart.of(migrations.part());
     Plan plan = new Plan(context);
     plan.useSchema(migrations.schema());
     if (migrations.installed() == 0) {
       plan.note("Schema %s has no %s.".formatted(migrations.schema(), migrations.name()));
-    } else if (!migrations.canBeRemoved()) {
+    } else if (migrations.installed() < part.oldestSupported()) {
       throw CommandException.refused(
-          "The %s has an older version".formatted(migrations.name()),
-          "upgrade it with outboxctl install first");
+          part.tooOld(migrations.schema()), part.upgradeHint() + " first");
     } else if (adoption.isRequested()) {
       adoption.plan(plan, control, new Removal(context.database(), migrations));
     } else if (inboxOnly) {

@@ -151,12 +151,8 @@ final class Diagnosis {
    */
   long unpublishedRows() throws SQLException {
     return database.number(
-        "SELECT count(*) FROM %s AS event WHERE published_at IS NULL AND (? OR NOT EXISTS (SELECT FROM outbox_fallback AS flag WHERE (flag.outbox_table, flag.position, flag.id) = (?::regclass, event.position, event.id)))%s"
-            .formatted(
-                outbox.table(),
-                database.qualify("outbox_held") == null
-                    ? ""
-                    : " AND NOT EXISTS (SELECT FROM outbox_held AS held WHERE held.event_id = event.id)"),
+        "SELECT count(*) FROM %s AS event WHERE published_at IS NULL AND (? OR NOT EXISTS (SELECT FROM outbox_fallback AS flag WHERE (flag.outbox_table, flag.position, flag.id) = (?::regclass, event.position, event.id))) AND NOT EXISTS (SELECT FROM outbox_held AS held WHERE held.event_id = event.id)"
+            .formatted(outbox.table()),
         mayBeDebezium(),
         outbox.table());
   }

@@ -62,10 +62,9 @@ final class Procedure {
       WHERE outbox_table = ?::regclass AND publication_entry IS NULL
       """;
 
-  private static final String IS_LOST_WITH_COPIES =
+  private static final String IS_LOST =
       """
-      SELECT to_regprocedure('outbox_record_gap(text, text, boolean)') IS NOT NULL
-        AND NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = ?::name AND wal_status <> 'lost')
+      SELECT NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = ?::name AND wal_status <> 'lost')
       """;
 
   private static final String PUBLICATION = "admin/2_publication.sql";
@@ -148,12 +147,11 @@ final class Procedure {
    * <p>Writers can store a <i>safety copy</i> of an event in a table. If the slot is missing or
    * invalidated, the events that have such copies can be restored, and so are not lost. This method
    * then calls {@code outbox_record_gap}, which shortens the gap by the time during which writers
-   * stored copies. That function exists from schema version V21 on. If the schema is older, or if
-   * the slot is neither missing nor invalidated, this method calls {@code outbox_note_gap}, which
-   * records the whole period.
+   * stored copies. If the slot is neither missing nor invalidated, this method calls {@code
+   * outbox_note_gap}, which records the whole period.
    */
   private void recordGap(String slot, String reason) throws SQLException {
-    boolean mayHaveCopies = database.holds(IS_LOST_WITH_COPIES, slot);
+    boolean mayHaveCopies = database.holds(IS_LOST, slot);
     database.execute(
         mayHaveCopies
             ? "SELECT outbox_record_gap(?::text, ?::text, true)"

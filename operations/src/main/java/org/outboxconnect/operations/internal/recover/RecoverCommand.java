@@ -2,9 +2,7 @@ package org.outboxconnect.operations.internal.recover;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
@@ -30,6 +28,7 @@ import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.internal.OutboxProblem;
+import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -48,18 +47,10 @@ public final class RecoverCommand extends Subcommand {
       SELECT to_char(since AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') FROM outbox_gap_starts WHERE outbox_table = ?::regclass
       """;
 
-  private static final String LAST_DELIVERY =
-      """
-      SELECT to_char(min(until) AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') FROM outbox_shards AS shard,
-      LATERAL (SELECT max(acknowledged) FROM outbox_heartbeat AS beat WHERE beat.slot_name = shard.slot_name) AS delivered (until)
-      WHERE outbox_table = ?::regclass HAVING count(until) = count(*)
-      """;
-
   /**
    * Reads how many safety copies have been restored on this database connection. A <i>safety
    * copy</i> is a copy of an event in a table, from which the event can be restored if the slot is
-   * lost. From schema version V25 on, the SQL functions keep that count in the setting {@code
-   * outbox.restored_copies}.
+   * lost. The SQL functions keep that count in the setting {@code outbox.restored_copies}.
    */
   private static final String RESTORED_COPIES =
       "SELECT coalesce(nullif(current_setting('outbox.restored_copies', true), '')::bigint, 0)";
@@ -129,6 +120,7 @@ public final class RecoverCommand extends Subcommand {
     PostgresDatabase database = context.database();
     database.requirePrimary();
     database.executeScript(END_WITH_CLIENT);
+    new PostgresAdmin(database).requireSupported();
     Plan registration = new Plan(context);
     if (database.locate("outbox_registry").isPresent()) {
       Registration.requireOwners(database);
@@ -141,19 +133,8 @@ public final class RecoverCommand extends Subcommand {
     }
     List<Diagnosis> diagnoses = diagnose(context);
     PublicationChange replacement = new PublicationChange(context, diagnoses, publication);
-    Map<String, String> deliveredUntil = new HashMap<>();
     for (Diagnosis diagnosis : diagnoses) {
       checkPreconditions(context, diagnosis);
-      String until = database.text(LAST_DELIVERY, diagnosis.outbox.table());
-      // Remember the time of the last acknowledged heartbeat, which is the start of the possible
-      // gap. The report needs this time if the schema version is below V12, because those versions
-      // do not store the start of a gap. The time must be read before the repair. After the repair,
-      // new heartbeats are acknowledged, and their times say nothing about the gap.
-      if (until != null
-          && !diagnosis.gaps.isEmpty()
-          && Outbox.isUsablePublication(diagnosis.outbox.publication())) {
-        deliveredUntil.put(diagnosis.outbox.table(), until);
-      }
     }
     database.execute(
         "SELECT set_config('outbox.recovery_timeout', ?, false)",
@@ -176,7 +157,7 @@ public final class RecoverCommand extends Subcommand {
     if (!applied && !plan.isEmpty()) {
       return ExitCode.FINDINGS;
     }
-    ExitCode code = report(context, diagnoses, deliveredUntil, applied);
+    ExitCode code = report(context, diagnoses, applied);
     requireRunning(control, diagnoses, applied);
     return hasNewOutbox ? ExitCode.FINDINGS : code;
   }
@@ -192,10 +173,6 @@ public final class RecoverCommand extends Subcommand {
   private List<Diagnosis> diagnose(Context context) throws SQLException {
     PostgresDatabase database = context.database();
     List<String> tables = outboxOption.all(database).stream().map(Outbox::table).toList();
-    if (!database.holds("SELECT to_regprocedure('outbox_recovery_slots(regclass)') IS NOT NULL")) {
-      throw CommandException.refused(
-          "The outbox has an older version", "run `outboxctl install` first");
-    }
     List<Diagnosis> diagnoses = new ArrayList<>();
     for (Outbox outbox : Registry.all(database)) {
       if (!tables.contains(outbox.table()) || outbox.relay().equals("polling")) {
@@ -261,11 +238,7 @@ public final class RecoverCommand extends Subcommand {
     }
   }
 
-  private static ExitCode report(
-      Context context,
-      List<Diagnosis> diagnoses,
-      Map<String, String> deliveredUntil,
-      boolean applied)
+  private static ExitCode report(Context context, List<Diagnosis> diagnoses, boolean applied)
       throws SQLException {
     Output output = context.output();
     List<Result> results = new ArrayList<>();
@@ -273,10 +246,7 @@ public final class RecoverCommand extends Subcommand {
     for (Diagnosis diagnosis : diagnoses) {
       String table = diagnosis.outbox.table();
       OutboxProblem problem = diagnosis.outbox.problem(context.database());
-      String start =
-          context.database().qualify("outbox_gap_starts") == null
-              ? deliveredUntil.get(table)
-              : context.database().text(GAP_START, table);
+      String start = context.database().text(GAP_START, table);
       if (problem != null) {
         output.error("%s [Hint: %s]".formatted(problem.text(), problem.remedy()));
       }

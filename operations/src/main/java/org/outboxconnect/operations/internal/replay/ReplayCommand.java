@@ -159,7 +159,7 @@ public final class ReplayCommand extends Subcommand {
     Plan plan = new Plan(context);
     List.of("topics", "aggregate_types").forEach(name -> output.field(name, List.of()));
     output.field("discarded", 0);
-    if (outbox.installation().isPresent()) {
+    if (!(replays instanceof PostgresReplays) && outbox.installation().isPresent()) {
       output.warning(
           "The outbox has an older version, which may not record discarded events or replays. [Hint: run outboxctl install]");
     }

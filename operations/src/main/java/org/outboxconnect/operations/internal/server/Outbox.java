@@ -223,10 +223,7 @@ public record Outbox(
             (Object) slots().toArray(String[]::new));
   }
 
-  /**
-   * Returns the outbox's problem from {@code outbox_status}, or null if it has none. That view
-   * exists from schema version V7 on.
-   */
+  /** Returns the outbox's problem from {@code outbox_status}, or null if it has none. */
   public @Nullable OutboxProblem problem(PostgresDatabase database) throws SQLException {
     List<Optional<OutboxProblem>> rows =
         database.query(

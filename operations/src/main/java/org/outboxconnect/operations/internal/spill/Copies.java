@@ -19,7 +19,7 @@ import org.outboxconnect.postgresql.internal.replication.PgOutput;
  * Stores and deletes the safety copies of a slot's events, for {@code outboxctl spill}. That
  * command moves a stalled slot's events into a table, so that PostgreSQL can release the WAL. A
  * <i>safety copy</i> is a copy of an event in a table, from which the event can be restored if the
- * slot is lost. Versions of the outbox schema before V21 do not support safety copies.
+ * slot is lost.
  */
 final class Copies {
 
@@ -34,17 +34,11 @@ final class Copies {
   private final Connection store;
   private final StalledSlot slot;
   private final Tally tally;
-  final boolean areSupported;
 
-  Copies(Connection store, StalledSlot slot, Tally tally) throws SQLException {
+  Copies(Connection store, StalledSlot slot, Tally tally) {
     this.store = store;
     this.slot = slot;
     this.tally = tally;
-    this.areSupported =
-        Queries.one(
-            store,
-            "SELECT has_function_privilege(to_regprocedure('outbox_cdc_secured(text, pg_lsn, timestamptz, boolean)'), 'EXECUTE')",
-            row -> row.getBoolean(1));
   }
 
   /**
@@ -73,16 +67,14 @@ final class Copies {
 
   private long note(@Nullable String lsn, @Nullable OffsetDateTime time, boolean starts)
       throws SQLException {
-    return !areSupported
-        ? 0
-        : Queries.one(
-            store,
-            "SELECT outbox_cdc_secured(?::text, nullif(?, '')::pg_lsn, nullif(?, '')::timestamptz, ?) - '0/0'",
-            row -> row.getLong(1),
-            slot.name,
-            lsn == null ? "" : lsn,
-            time == null ? "" : time.toInstant().toString(),
-            starts);
+    return Queries.one(
+        store,
+        "SELECT outbox_cdc_secured(?::text, nullif(?, '')::pg_lsn, nullif(?, '')::timestamptz, ?) - '0/0'",
+        row -> row.getLong(1),
+        slot.name,
+        lsn == null ? "" : lsn,
+        time == null ? "" : time.toInstant().toString(),
+        starts);
   }
 
   /**
@@ -174,7 +166,7 @@ final class Copies {
    */
   void deletePassed(long budget) throws SQLException {
     long batchBytes = (long) DELETED_PER_CALL * WAL_PER_DELETION;
-    long deleted = areSupported ? DELETED_PER_CALL : 0;
+    long deleted = DELETED_PER_CALL;
     for (long left = budget; deleted >= DELETED_PER_CALL && left > batchBytes; left -= batchBytes) {
       deleted =
           Queries.one(

@@ -8,7 +8,6 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.postgresql.SessionSettings;
-import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Progress;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
@@ -172,12 +171,6 @@ final class Rescue implements AutoCloseable {
    */
   boolean copy(Replication.StandbyDown cause)
       throws SQLException, IOException, InterruptedException {
-    if (!copies.areSupported) {
-      throw CommandException.refused(
-          "Slot [%s] was not spilled, because %s. Its events are lost if it exceeds max_slot_wal_keep_size"
-              .formatted(slot.name, cause.getMessage()),
-          "start that standby; or run outboxctl install, after which this command stores safety copies");
-    }
     reserveHeadroom();
     long copiedBefore = copies.start();
     Thread.sleep(WRITERS_NOTICE_MILLIS);

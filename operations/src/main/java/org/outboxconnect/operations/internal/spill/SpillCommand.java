@@ -36,7 +36,8 @@ import picocli.CommandLine.Option;
     })
 public final class SpillCommand extends Subcommand {
 
-  private static final String FUNCTION = "to_regprocedure('outbox_cdc_spill_state(text, boolean)')";
+  private static final String MAY_SPILL =
+      "SELECT has_function_privilege('outbox_cdc_spill_state(text, boolean)', 'EXECUTE')";
 
   private static final String STOPPED = "stopped";
 
@@ -81,10 +82,6 @@ public final class SpillCommand extends Subcommand {
       plan.note("No selected outbox uses a replication slot.");
     } else if (isAuto() && StalledSlot.limit(database) < 0) {
       warnOfUnlimitedWal(context, publications.keySet());
-    } else if (isAuto()
-        && !hasSpillFunctions(database)
-        && areAllBelow(publications.keySet(), database)) {
-      context.output().warning(oldSchema().toLine());
     } else {
       requirePrivileges(context);
       long threshold = threshold(database);
@@ -132,32 +129,9 @@ public final class SpillCommand extends Subcommand {
     }
   }
 
-  private static boolean hasSpillFunctions(PostgresDatabase database) throws SQLException {
-    return database.holds("SELECT %s IS NOT NULL".formatted(FUNCTION));
-  }
-
-  private boolean areAllBelow(Set<String> slots, PostgresDatabase database) throws SQLException {
-    for (String slot : slots) {
-      if (StalledSlot.isLost(database, slot)
-          || StalledSlot.retained(database, slot) > threshold(database)) {
-        return false;
-      }
-    }
-    return true;
-  }
-
-  private static CommandException oldSchema() {
-    return CommandException.refused(
-        "The outbox schema is older than V19, so it cannot store spilled events",
-        "run outboxctl install; for a slot that is stalled now, see docs/operations/slot-recovery.md");
-  }
-
   private static void requirePrivileges(Context context) throws SQLException {
     PostgresDatabase database = context.database();
-    if (!hasSpillFunctions(database)) {
-      throw oldSchema();
-    } else if (!database.holds(
-        "SELECT has_function_privilege(%s, 'EXECUTE')".formatted(FUNCTION))) {
+    if (!database.holds(MAY_SPILL)) {
       throw CommandException.refused(
           "Role [%s] may not store spilled events".formatted(database.url().user()),
           "use the connector's login, or one with REPLICATION, %s and pg_signal_backend"

@@ -84,12 +84,7 @@ final class StalledSlot {
   }
 
   @Nullable String obstacle() throws SQLException {
-    // The SQL function outbox_spill_obstacle reports why a slot cannot be spilled. One such reason
-    // is the slot option two_phase, but the function checks that option only from schema version
-    // V21 on. The option is therefore checked here too.
-    return database.holds("SELECT two_phase" + OWN, name)
-        ? "it decodes prepared transactions (two_phase), whose events can still be rolled back"
-        : database.text("SELECT outbox_spill_obstacle(?::text)", name);
+    return database.text("SELECT outbox_spill_obstacle(?::text)", name);
   }
 
   long retained() throws SQLException {

@@ -47,17 +47,13 @@ public final class StatusCommand extends Subcommand {
   /**
    * Tells whether this role may call {@code outbox_copies_since}, which returns the time since
    * which writers have been storing safety copies. A safety copy is a copy of an event in a table,
-   * from which the event can be restored if its slot is lost. Schema versions before V21 have
-   * neither copies nor that function.
+   * from which the event can be restored if its slot is lost.
    */
   private static final String MAY_SEE_COPIES =
       "SELECT has_function_privilege(to_regprocedure('outbox_copies_since(regclass)'), 'EXECUTE')";
 
   private static final String COPIES_SINCE =
       "SELECT date_trunc('second', since) FROM outbox_copies_since(?::regclass) AS since WHERE since IS NOT NULL";
-
-  private static final String HAS_ESTIMATES =
-      "SELECT true FROM pg_attribute WHERE attrelid = to_regclass('outbox_status') AND attname = 'unfinished_check'";
 
   private static final String BACKLOG =
       """
@@ -229,17 +225,15 @@ public final class StatusCommand extends Subcommand {
         report.addCopies(table, since.toInstant());
       }
     }
-    if (context.database().holds(HAS_ESTIMATES)) {
-      context
-          .database()
-          .query(
-              BACKLOG,
-              row ->
-                  new StatusReport.BacklogRow(
-                      table, List.of((String[]) row.getArray(1).getArray()), row.getString(2)),
-              table)
-          .forEach(report::addBacklog);
-    }
+    context
+        .database()
+        .query(
+            BACKLOG,
+            row ->
+                new StatusReport.BacklogRow(
+                    table, List.of((String[]) row.getArray(1).getArray()), row.getString(2)),
+            table)
+        .forEach(report::addBacklog);
     return connectors.of(outbox);
   }
 }

@@ -35,7 +35,6 @@ final class Quarantine {
       " FROM outbox_quarantined%s WHERE table_name = array_to_string(parse_ident(?), '.') AND event_id = ?::uuid";
 
   private final PostgresDatabase database;
-  private final boolean keepsEvents;
   private final Outbox outbox;
   private final long reported;
   private final Map<String, Entry> pending = new LinkedHashMap<>();
@@ -83,7 +82,6 @@ final class Quarantine {
       throws SQLException {
     this.database = context.database();
     this.outbox = outbox;
-    this.keepsEvents = database.qualify("outbox_quarantined") != null;
     this.reported =
         database.number(
             "SELECT quarantined_events FROM outbox_status WHERE outbox_table = ?", outbox.table());
@@ -210,8 +208,7 @@ final class Quarantine {
   }
 
   private boolean mayBeKept(Entry entry) {
-    return keepsEvents
-        && Selection.isUuid(entry.id())
+    return Selection.isUuid(entry.id())
         && entry.headers().keySet().stream().anyMatch(name -> name.matches("outbox\\..*\\.sha256"));
   }
 

@@ -32,6 +32,10 @@ class AdviceIT {
     write(1);
     shop.run(Sql.files("outbox", "recovery/retire_slot.sql").toArray(String[]::new));
     Ctl ctl = shop.ctl().withoutConnect().withoutKafka();
+    if (isReleased) {
+      assertOnlyInstallWorks(ctl);
+      assertThat(ctl.run("install", "--yes").text()).contains("outboxctl recover");
+    }
     assertThat(problemCode(ctl).asText()).isEqualTo("slot_retired");
 
     assertThat(fix(ctl, "outbox-problem")).isEqualTo("run `outboxctl recover`");
@@ -44,12 +48,23 @@ class AdviceIT {
         shop.run(script.text());
       }
       assertThat(ctl.run("doctor", "--ignore", "slot-inactive").exits(0).err())
-          .contains("the outbox is outdated", "the inbox is outdated", "install --inbox-only");
-      ctl.run("install", "--yes").exits(0);
+          .contains("the inbox is outdated", "install --inbox-only");
+      assertThat(ctl.run("dead-letters", "list").exits(1).err())
+          .contains("is older than V10", "outboxctl install --inbox-only");
       ctl.run("install", "--inbox-only", "--yes").exits(0);
     }
     assertThat(ctl.run("doctor", "--ignore", "slot-inactive").exits(0).err())
         .doesNotContain("is outdated");
+  }
+
+  private static void assertOnlyInstallWorks(Ctl ctl) {
+    for (String command :
+        List.of(
+            "status", "doctor", "recover --yes", "spill --yes", "parked list", "uninstall --yes")) {
+      assertThat(ctl.run(command.split(" ")).exits(1).text())
+          .as(command)
+          .contains("The outbox in schema public is older than V32", "outboxctl install");
+    }
   }
 
   @Test
@@ -127,8 +142,8 @@ class AdviceIT {
     assertThat(shop.texts("SELECT id FROM outbox")).isEmpty();
     Ctl ctl = shop.ctl().withoutKafka();
     String advice = "`outboxctl recover --publication outbox_events`";
-    assertThat(fix(ctl, "publication-name")).contains(advice);
     assertThat(ctl.run("install", "--yes").exits(2).err()).contains(advice);
+    assertThat(fix(ctl, "publication-name")).contains(advice);
     write(2);
     assertThat(ctl.run("recover", "--yes").exits(2).err()).contains("--publication");
     ctl.run("recover", "--yes", "--publication=Orders").exits(2);

@@ -9,7 +9,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.operations.internal.Installation;
-import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.postgresql.PGConnection;
@@ -96,17 +95,6 @@ class ProductionIT {
     } finally {
       shop.await("SELECT count(*) = 0" + sender);
     }
-  }
-
-  @Test
-  void should_name_a_schema_without_safety_copies() throws Exception {
-    for (SchemaScripts.Script script : SchemaScripts.OUTBOX.scripts().subList(0, 19)) {
-      shop.run(script.text());
-    }
-    shop.run("SELECT outbox_set_relay('cdc')");
-
-    assertThat(shop.ctl().run("doctor", "--production").exits(1).out())
-        .contains("schema-outdated", "no safety copies");
   }
 
   @Test

@@ -126,6 +126,7 @@ class NamesakesIT {
 
     assertThat(ctl("install", "--relay=polling", "--dry-run").exits(0).err())
         .contains("ALTER TABLE public.outbox_entry OWNER TO");
+    ctl("install", "--relay=polling", "--inbox").exits(0);
     uninstall();
     assertThat(shop.texts(OBJECTS.formatted(true)))
         .singleElement()

@@ -45,14 +45,6 @@ class ScheduledSpillIT {
     spill().exits(1);
   }
 
-  @Test
-  void should_warn_about_a_schema_that_cannot_store_spilled_events() throws SQLException {
-    limitWal("4GB");
-    shop.run("DROP FUNCTION outbox_cdc_spill_state");
-
-    assertThat(spill().exits(0).text()).contains("older than V19");
-  }
-
   private void limitWal(String size) throws SQLException {
     shop.run(
         "ALTER SYSTEM SET max_slot_wal_keep_size = '%s'".formatted(size),

@@ -101,8 +101,12 @@ class DiscoveryIT {
         .startsWith("UNKNOWN")
         .contains("missing privilege: outbox_monitor");
 
-    sql("DROP FUNCTION outbox_read_status CASCADE");
-    assertThat(check(poll()).line()).startsWith("UNKNOWN").contains("has no outbox_status");
+    for (String missing : List.of("outbox_installed_version", "outbox_read_status")) {
+      sql("DROP FUNCTION %s CASCADE".formatted(missing));
+      assertThat(check(poll()).line())
+          .startsWith("UNKNOWN")
+          .contains("is older than V32", "outboxctl install");
+    }
   }
 
   @Test

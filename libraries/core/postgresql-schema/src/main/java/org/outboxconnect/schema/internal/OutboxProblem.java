@@ -1,7 +1,8 @@
 package org.outboxconnect.schema.internal;
 
+import static java.util.Objects.requireNonNullElse;
+
 import java.sql.ResultSet;
-import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -17,26 +18,15 @@ public record OutboxProblem(String code, String text) {
 
   /**
    * Reads the problem from the current row of a query that selects all columns of the view {@code
-   * outbox_status}. It works with every version of that view.
+   * outbox_status}.
    *
    * @return null if the outbox has no problem
    */
   public static @Nullable OutboxProblem read(ResultSet row) throws SQLException {
     String text = row.getString("problem");
-    if (text == null) {
-      return null;
-    }
-    String code = hasCode(row.getMetaData()) ? row.getString("problem_code") : null;
-    return new OutboxProblem(code == null ? ReleasedSentences.codeOf(text) : code, text);
-  }
-
-  private static boolean hasCode(ResultSetMetaData columns) throws SQLException {
-    for (int column = 1; column <= columns.getColumnCount(); column++) {
-      if (columns.getColumnLabel(column).equals("problem_code")) {
-        return true;
-      }
-    }
-    return false;
+    return text == null
+        ? null
+        : new OutboxProblem(requireNonNullElse(row.getString("problem_code"), "unknown"), text);
   }
 
   /**

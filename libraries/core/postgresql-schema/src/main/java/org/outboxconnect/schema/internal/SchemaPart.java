@@ -1,8 +1,11 @@
 package org.outboxconnect.schema.internal;
 
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.schema.SchemaScripts;
 
 /**
@@ -12,6 +15,16 @@ import org.outboxconnect.schema.SchemaScripts;
 public enum SchemaPart {
   OUTBOX,
   INBOX;
+
+  /**
+   * Returns a row if a schema states at least the given version. The query reads the source of the
+   * function that states it, because calling the function would need privileges.
+   */
+  private static final String HAS_VERSION =
+      """
+      SELECT FROM pg_catalog.pg_proc WHERE pronamespace = pg_catalog.to_regnamespace(?) AND proname = ?::name AND pronargs = 0
+        AND substring(prosrc FROM 'SELECT ([0-9]{1,9}) -- of Outbox Connect')::integer >= ?
+      """;
 
   /**
    * Returns the part that these scripts install. Throws for {@code ADMIN} and {@code ROLES}, whose
@@ -35,6 +48,37 @@ public enum SchemaPart {
   /** The version of this part's last migration. */
   public int latest() {
     return history().migrations().size();
+  }
+
+  /**
+   * The oldest version on which the programs of this release work. Only the migrations and {@code
+   * outboxctl install} also work on older versions.
+   */
+  public int oldestSupported() {
+    return this == OUTBOX ? 32 : 10;
+  }
+
+  /**
+   * Whether this part's installation in a schema is older than {@link #oldestSupported}. The check
+   * needs no privileges.
+   *
+   * @param schema a schema in which this part is installed, quoted for SQL
+   */
+  public boolean isTooOld(Connection connection, String schema) throws SQLException {
+    String function = this + "_installed_version";
+    return Queries.query(connection, HAS_VERSION, row -> true, schema, function, oldestSupported())
+        .isEmpty();
+  }
+
+  /** Describes an installation that {@link #isTooOld}. */
+  public String tooOld(String schema) {
+    return "The %s in schema %s is older than V%d, which this release needs"
+        .formatted(this, schema, oldestSupported());
+  }
+
+  /** The advice for an installation that {@link #isTooOld}. */
+  public String upgradeHint() {
+    return "run `outboxctl install%s`".formatted(this == INBOX ? " --inbox-only" : "");
   }
 
   /**

@@ -120,13 +120,24 @@ class OperationsIT {
   @SoakOnBoot3
   void should_start_when_an_upgrade_that_it_does_not_need_is_refused(CapturedOutput log)
       throws Exception {
-    SchemaScripts.OUTBOX.scripts().subList(0, 19).forEach(script -> jdbc.execute(script.text()));
-    jdbc.execute("CREATE TABLE outbox_rules (mine int)");
+    SchemaScripts.OUTBOX.scripts().subList(0, 32).forEach(script -> jdbc.execute(script.text()));
+    jdbc.execute("CREATE FUNCTION outbox_check_one_table(outbox_adoptions) RETURNS int RETURN 1");
 
     try (ConfigurableApplicationContext app = Servers.start(App.class, properties)) {
       assertThat(health(app)).startsWith("UP");
-      assertThat(log).contains("Cannot upgrade the outbox", "your table outbox_rules");
+      assertThat(log).contains("Cannot upgrade the outbox", "outbox_check_one_table");
     }
+  }
+
+  @Test
+  @SoakOnBoot3
+  void should_not_start_when_an_upgrade_that_it_needs_is_refused() {
+    SchemaScripts.OUTBOX.scripts().subList(0, 19).forEach(script -> jdbc.execute(script.text()));
+    jdbc.execute("CREATE TABLE outbox_rules (mine int)");
+
+    assertThatThrownBy(() -> Servers.start(App.class, properties).close())
+        .hasStackTraceContaining("Cannot migrate the outbox")
+        .hasStackTraceContaining("your table outbox_rules");
   }
 
   @Test

@@ -19,9 +19,6 @@ import org.outboxconnect.contract.internal.MovedOffsets;
  */
 record PostgresRetryRequests(PostgresSql sql, ConsumerRows rows) implements RetryRequests {
 
-  private static final String HAS_COLUMN =
-      "SELECT 1 FROM pg_catalog.pg_attribute WHERE attrelid = pg_catalog.to_regclass('inbox_parked') AND attname = 'retry'";
-
   private static final String WHERE_OWN =
       " WHERE consumer = ? AND (topic, partition) IN (SELECT * FROM unnest(?::text[], ?::int4[])) AND retry = ";
 
@@ -71,9 +68,6 @@ record PostgresRetryRequests(PostgresSql sql, ConsumerRows rows) implements Retr
   @Override
   public Set<Identity> claim(Collection<TopicPartition> partitions, boolean all)
       throws SQLException {
-    if (!sql.exists(HAS_COLUMN)) {
-      return Set.of(); // Inbox schema V5 has no column retry, so nothing can be requested.
-    }
     finish(partitions); // Release the rows that a crashed process has left marked as running.
     if (all) {
       sql.update(REQUEST, own(partitions));

@@ -15,6 +15,7 @@ import org.outboxconnect.diagnosis.internal.sample.WaitingRows;
 import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
 import org.outboxconnect.schema.internal.OutboxProblem;
+import org.outboxconnect.schema.internal.SchemaPart;
 import org.outboxconnect.schema.internal.admin.PostgresInboxAdmin;
 import org.outboxconnect.schema.internal.admin.PostgresStatus;
 
@@ -80,9 +81,9 @@ final class RegistryProbe {
     Map<String, List<Schema>> schemas =
         reading.value().orElseThrow().stream().collect(Collectors.groupingBy(Schema::kind));
     List<Schema> inboxes = schemas.getOrDefault("inbox_parked", List.of());
-    boolean installed = schemas.containsKey("outbox_create");
+    List<Schema> installed = schemas.getOrDefault("outbox_create", List.of());
     return new Discovery(
-        installed,
+        !installed.isEmpty(),
         status(session, schemas.getOrDefault("outbox_read_status", List.of()), installed, standby),
         inboxes.isEmpty() || standby
             ? Discovery.NONE.deadLetters()
@@ -103,22 +104,26 @@ final class RegistryProbe {
   }
 
   private Reading<Integer> status(
-      Session session, List<Schema> homes, boolean installed, boolean standby) {
+      Session session, List<Schema> homes, List<Schema> installed, boolean standby) {
     if (homes.isEmpty() || standby) {
       outboxes = List.of();
-      if (!installed) {
+      if (installed.isEmpty()) {
         return Discovery.NONE.outboxes();
       }
       return standby
           ? Reading.unknown(Reason.NOT_APPLICABLE, "this server is a standby")
-          : Reading.unknown(
-              Reason.NOT_ON_THIS_VERSION, "this version of the outbox schema has no outbox_status");
+          : tooOld(installed.get(0)); // The first versions have no outbox_read_status.
     }
+    List<Schema> outdated = new ArrayList<>();
     Reading<Integer> count =
         session.ask(
             open -> {
               List<Registered> found = new ArrayList<>();
               for (Schema home : homes) {
+                if (SchemaPart.OUTBOX.isTooOld(open.connection(), home.quoted())) {
+                  outdated.add(home);
+                  continue;
+                }
                 found.addAll(
                     open.list(
                         PostgresStatus.query(home.quoted()) + "ORDER BY nspname, relname",
@@ -127,12 +132,22 @@ final class RegistryProbe {
               outboxes = List.copyOf(found);
               return found.size();
             });
+    if (!outdated.isEmpty()) {
+      return tooOld(outdated.get(0));
+    }
     String roles =
         homes.stream()
             .map(home -> "outbox_monitor" + home.roleSuffix())
             .distinct()
             .collect(Collectors.joining(", "));
     return count.isHidden() ? Reading.unknown(Reason.MISSING_PRIVILEGE, roles) : count;
+  }
+
+  private static Reading<Integer> tooOld(Schema home) {
+    return Reading.unknown(
+        Reason.FAILED,
+        "%s. [Hint: %s]"
+            .formatted(SchemaPart.OUTBOX.tooOld(home.quoted()), SchemaPart.OUTBOX.upgradeHint()));
   }
 
   private static Registered registered(Schema home, Row row) throws SQLException {
@@ -150,12 +165,12 @@ final class RegistryProbe {
             new WaitingRows(
                 row.number("fallback_rows"),
                 row.age("fallback_seconds"),
-                row.has("fallback_rows_estimated") && row.flag("fallback_rows_estimated")),
+                row.flag("fallback_rows_estimated")),
             new RelayStatus.Parked(
                 row.number("parked_events"),
                 row.text("parked_event_id"),
                 row.text("parked_reason"),
-                row.has("parked_events_estimated") && row.flag("parked_events_estimated")),
+                row.flag("parked_events_estimated")),
             new RelayStatus.Errors(
                 row.number("publish_errors"),
                 row.text("last_publish_error"),
@@ -166,7 +181,7 @@ final class RegistryProbe {
             problem == null ? null : problem.code(),
             row.instances("instances"),
             home.roleSuffix(),
-            row.has("unfinished_check") ? row.textOrNull("unfinished_check") : null);
+            row.textOrNull("unfinished_check"));
     // Decide whether to watch the outbox as CDC or as polled. If the registry lists the kind of
     // relay as "cdc" or "polling", use that kind. An outbox of the kind "unknown" counts as CDC if
     // its table is in the publication. An outbox of the kind "switching" counts as CDC if its table

@@ -2,7 +2,6 @@ package org.outboxconnect.diagnosis.internal.observe;
 
 import java.math.BigDecimal;
 import java.sql.ResultSet;
-import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,20 +24,6 @@ final class Row {
 
   Row(ResultSet result) {
     this.result = result;
-  }
-
-  /**
-   * Whether the result has the given column. An older version of the outbox schema can lack a
-   * column.
-   */
-  boolean has(String column) throws SQLException {
-    ResultSetMetaData columns = result.getMetaData();
-    for (int index = 1; index <= columns.getColumnCount(); index++) {
-      if (columns.getColumnLabel(index).equals(column)) {
-        return true;
-      }
-    }
-    return false;
   }
 
   boolean flag(String column) throws SQLException {

@@ -10,6 +10,7 @@ import java.util.function.Function;
 import javax.sql.DataSource;
 import org.outboxconnect.schema.internal.SchemaHistory;
 import org.outboxconnect.schema.internal.SchemaObject;
+import org.outboxconnect.schema.internal.SchemaPart;
 import org.outboxconnect.sql.SqlMigrator;
 import org.outboxconnect.sql.internal.SqlDatabase;
 import org.outboxconnect.sql.internal.UrlDataSource;
@@ -99,11 +100,23 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
   }
 
   /**
-   * Whether at least one outbox migration has yet to be applied to the installation. The result is
-   * false for an installation that is too old to have the table {@code outbox_registry}.
+   * Returns the schema of the installation, quoted for SQL, and puts it on the search path. The
+   * result is empty if the database has no outbox. This works with every version of the schema.
    */
+  public Optional<String> home() throws SQLException {
+    Optional<String> home = database.locateQuoted("outbox_registry");
+    // The first versions have no registry.
+    return home.isPresent() ? home : database.locateQuoted("outbox_marks");
+  }
+
+  /** Throws if the database has an outbox that is too old for this release. */
+  public void requireSupported() {
+    database.call(this::home).ifPresent(home -> database.requireSupported(SchemaPart.OUTBOX, home));
+  }
+
+  /** Whether at least one outbox migration has yet to be applied to the installation. */
   public boolean isOutdated() {
-    return database.call(() -> database.locate("outbox_registry")).isPresent()
+    return database.call(this::home).isPresent()
         && new PostgresOutboxAdmin(database, "outbox").installation().isPresent();
   }
 
@@ -147,12 +160,8 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
   /** Lists the registered outboxes, and puts the installation on the search path. */
   @Override
   public List<String> outboxes() {
+    requireSupported();
     if (database.call(() -> database.locate("outbox_registry")).isEmpty()) {
-      // If the table outbox_marks exists, an outbox is installed, but in a version that is too old
-      // to have outbox_registry.
-      if (database.call(() -> database.locate("outbox_marks")).isPresent()) {
-        throw PostgresClient.refused("The outbox has an older version", "run `outboxctl install`");
-      }
       return List.of();
     }
     requireOriginalSchema();

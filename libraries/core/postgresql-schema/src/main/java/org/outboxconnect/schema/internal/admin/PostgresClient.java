@@ -14,6 +14,7 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.Queries.RowMapper;
 import org.outboxconnect.schema.internal.SchemaHistory;
 import org.outboxconnect.schema.internal.SchemaObject;
+import org.outboxconnect.schema.internal.SchemaPart;
 import org.outboxconnect.sql.internal.UrlDataSource;
 import org.outboxconnect.storeadmin.internal.StoreAdminException;
 
@@ -99,6 +100,23 @@ public class PostgresClient implements AutoCloseable {
 
   static StoreAdminException refused(String problem, String hint) {
     return new StoreAdminException(StoreAdminException.Kind.REFUSED, problem, hint);
+  }
+
+  /**
+   * Throws if an installation is too old for this release.
+   *
+   * @param home the installation's schema, quoted for SQL
+   */
+  void requireSupported(SchemaPart part, String home) {
+    if (call(() -> part.isTooOld(connection(), home))) {
+      throw refused(part.tooOld(home), part.upgradeHint());
+    }
+  }
+
+  /** Like {@link #locate}, but returns the schema quoted for SQL. */
+  Optional<String> locateQuoted(String table) throws SQLException {
+    Optional<String> home = locate(table);
+    return home.isEmpty() ? home : Optional.ofNullable(text("SELECT quote_ident(?)", home.get()));
   }
 
   /** Puts a schema first on the search path. */

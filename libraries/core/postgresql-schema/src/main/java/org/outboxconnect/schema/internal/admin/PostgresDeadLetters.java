@@ -144,13 +144,6 @@ final class PostgresDeadLetters implements DeadLetters {
   }
 
   private void change(String statement) {
-    if (!database.call(
-        () ->
-            database.holds(
-                "SELECT true FROM pg_catalog.pg_attribute WHERE attrelid = 'inbox_parked'::regclass AND attname = 'retry'"))) {
-      throw PostgresClient.refused(
-          "The inbox schema is older than V6", "upgrade it with outboxctl install");
-    }
     database.call(
         () ->
             database.execute(

@@ -10,6 +10,7 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.schema.internal.SchemaPart;
 import org.outboxconnect.storeadmin.internal.DeadLetters;
 import org.outboxconnect.storeadmin.internal.InboxAdmin;
 
@@ -98,6 +99,9 @@ public final class PostgresInboxAdmin extends PostgresInstallable implements Inb
 
   @Override
   public DeadLetters deadLetters(@Nullable String consumer, @Nullable List<String> ids) {
+    database
+        .call(() -> database.locateQuoted("inbox_progress"))
+        .ifPresent(home -> database.requireSupported(SchemaPart.INBOX, home));
     return database.call(() -> new PostgresDeadLetters(database, consumer, ids));
   }
 

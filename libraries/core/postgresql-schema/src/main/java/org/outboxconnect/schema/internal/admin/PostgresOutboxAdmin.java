@@ -74,9 +74,6 @@ final class PostgresOutboxAdmin extends PostgresInstallable implements OutboxAdm
 
   @Override
   public PostgresReplays replays() {
-    if (!database.call(() -> database.hasOur("outbox_replays"))) {
-      throw PostgresClient.refused("The outbox schema is too old", "run outboxctl install");
-    }
     return new PostgresReplays(database, table);
   }
 

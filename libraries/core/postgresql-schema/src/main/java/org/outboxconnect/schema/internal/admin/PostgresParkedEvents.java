@@ -115,14 +115,12 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
   }
 
   /**
-   * Whether {@code outbox_held} may have rows. Database roles that were created by an earlier
-   * version of the script {@code admin/1_roles.sql} lack the privilege to read that table, so
-   * selecting from it could fail. This method checks the table's size instead, which needs no
-   * privilege.
+   * Whether {@code outbox_held} may have rows. A role can lack the privilege to read that table,
+   * for example until {@code admin/1_roles.sql} has run after an upgrade. This method therefore
+   * checks the table's size, which needs no privilege.
    */
   private boolean hasHeldEvents() throws SQLException {
-    return database.hasOur("outbox_held")
-        && database.holds("SELECT pg_relation_size('outbox_held') > 0");
+    return database.holds("SELECT pg_relation_size('outbox_held') > 0");
   }
 
   /**
@@ -213,12 +211,6 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
 
   @Override
   public void correct(String id, Map<String, String> columns) {
-    if (!database.call(
-        () ->
-            database.holds(
-                "SELECT to_regprocedure('outbox_correct(uuid, jsonb, regclass)') IS NOT NULL"))) {
-      throw PostgresClient.refused("The outbox schema is too old", "run outboxctl install");
-    }
     String[] names = columns.keySet().toArray(String[]::new);
     String[] texts = columns.values().toArray(String[]::new);
     database.call(() -> database.execute(CORRECT, id, outbox, names, texts));

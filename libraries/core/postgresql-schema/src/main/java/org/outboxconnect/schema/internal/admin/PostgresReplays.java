@@ -116,21 +116,16 @@ public record PostgresReplays(PostgresClient database, String table) implements 
     };
   }
 
-  /**
-   * Counts the discarded events that match a selection. Discarded events are recorded only from
-   * migration V17 on, so the count is 0 for an older schema.
-   */
+  /** Counts the discarded events that match a selection. */
   private long discarded(@Nullable Object[] events) throws SQLException {
     @Nullable Object[] byTheirIds = events.clone();
     byTheirIds[0] = table;
-    return !database.hasOur("outbox_discarded")
-        ? 0
-        : database.number(
-            "SELECT count(*) FROM "
-                + EVENTS.replace(
-                    "?::uuid[]",
-                    "ARRAY(SELECT id FROM outbox_discarded WHERE outbox_table = ?::regclass)"),
-            byTheirIds);
+    return database.number(
+        "SELECT count(*) FROM "
+            + EVENTS.replace(
+                "?::uuid[]",
+                "ARRAY(SELECT id FROM outbox_discarded WHERE outbox_table = ?::regclass)"),
+        byTheirIds);
   }
 
   /**
@@ -155,25 +150,16 @@ public record PostgresReplays(PostgresClient database, String table) implements 
   public Optional<Integer> rate(Run run) {
     return database.call(
         () ->
-            Optional.ofNullable(
-                    hasRate() ? database.text("SELECT rate" + IF_RUNNING, run.id()) : null)
+            Optional.ofNullable(database.text("SELECT rate" + IF_RUNNING, run.id()))
                 .map(Integer::valueOf));
   }
 
   @Override
   public void recordRate(Run run, int rate) {
-    if (database.call(this::hasRate)) {
-      database.call(
-          () ->
-              database.execute(
-                  "UPDATE outbox_replays SET rate = ? WHERE id = ?::uuid", rate, run.id()));
-    }
-  }
-
-  /** Whether {@code outbox_replays} has the column {@code rate}, which migration V19 adds. */
-  private boolean hasRate() throws SQLException {
-    return database.holds(
-        "SELECT true FROM pg_attribute WHERE attrelid = 'outbox_replays'::regclass AND attname = 'rate'");
+    database.call(
+        () ->
+            database.execute(
+                "UPDATE outbox_replays SET rate = ? WHERE id = ?::uuid", rate, run.id()));
   }
 
   @Override

@@ -13,14 +13,15 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.schema.internal.RelayInstance;
+import org.outboxconnect.schema.internal.SchemaPart;
 import org.outboxconnect.storeadmin.Finding;
 import org.outboxconnect.storeadmin.internal.OutboxAdmin;
 import org.outboxconnect.storeadmin.internal.ParkedEvents;
 import org.outboxconnect.storeadmin.internal.StoreAdminException;
 
 /**
- * Reads an outbox's row of the view {@code outbox_status}. It works with any version of the outbox
- * schema from V7 on, which introduced that view. The privileges of the monitor's role are enough.
+ * Reads an outbox's row of the view {@code outbox_status}. The privileges of the monitor's role are
+ * enough.
  */
 public record PostgresStatus(PostgresClient database, String table) {
 
@@ -97,8 +98,8 @@ public record PostgresStatus(PostgresClient database, String table) {
 
   /**
    * Returns the value of the column {@code position} at which a scan for the unpublished rows of a
-   * polled outbox can start. All rows before that position have been published. If the schema does
-   * not have migration V26 yet, the result is the lowest possible position.
+   * polled outbox can start. All rows before that position have been published. If this role cannot
+   * call {@code outbox_first_waiting}, the result is the lowest possible position.
    *
    * <p>A scan from the beginning can be slow. While an old snapshot exists, vacuum cannot remove
    * the index entries of the published rows, so the scan would have to read all these entries.
@@ -139,6 +140,7 @@ public record PostgresStatus(PostgresClient database, String table) {
   }
 
   private OutboxAdmin.Status read(String home, ResultSet row) throws SQLException {
+    database.requireSupported(SchemaPart.OUTBOX, home);
     OutboxProblem problem = OutboxProblem.read(row);
     String relay = row.getString("relay");
     String name = row.getString("outbox_table");
@@ -183,14 +185,7 @@ public record PostgresStatus(PostgresClient database, String table) {
               .formatted(function),
           table);
     }
-    // The function outbox_count_held is not available, for example because the schema does not
-    // have migration V25 yet. Count the rows directly, if this role may read them.
-    return mayRead(home + ".outbox_held", "outbox_table")
-        ? database.number(
-            "SELECT count(*) FROM (SELECT FROM %s.outbox_held WHERE outbox_table = ?::regclass LIMIT 100000) AS held"
-                .formatted(home),
-            table)
-        : 0;
+    return 0;
   }
 
   /**

@@ -39,14 +39,6 @@ public final class Migrations implements InitializingBean {
   private static final Pattern DEFAULT_TABLE =
       Pattern.compile("(?:\"?([^\"]+?)\"?\\.)?\"?outbox\"?");
 
-  /**
-   * The oldest version of the outbox's schema with which the starter works without an upgrade. The
-   * starter uses nothing that a later version of the schema has added.
-   */
-  private static final int OLDEST_COMPLETE_OUTBOX = 18;
-
-  private static final int OLDEST_COMPLETE_INBOX = 7;
-
   private final DataSource dataSource;
   private final OutboxProperties properties;
 
@@ -303,8 +295,8 @@ public final class Migrations implements InitializingBean {
 
   /**
    * Whether the installed version has everything that the starter uses. If so, and the upgrade of
-   * the schema fails, the caller logs a warning and lets the application start. Moving to a newer
-   * version of the starter must not require a database administrator.
+   * the schema fails, the caller logs a warning and lets the application start. An upgrade of the
+   * starter therefore needs no database administrator while the schema is supported.
    */
   private static boolean worksWithoutUpgrade(
       DataSource database, SchemaScripts scripts, @Nullable String schema) {
@@ -313,8 +305,7 @@ public final class Migrations implements InitializingBean {
       List<String> searched = searched(connection, schema);
       int installed =
           searched.stream().filter(versions::containsKey).findFirst().map(versions::get).orElse(0);
-      return installed
-          >= (scripts == SchemaScripts.OUTBOX ? OLDEST_COMPLETE_OUTBOX : OLDEST_COMPLETE_INBOX);
+      return installed >= SchemaPart.of(scripts).oldestSupported();
     } catch (SQLException unreadable) {
       return false;
     }
