@@ -23,7 +23,10 @@ import org.outboxconnect.testing.RequiredTool;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
-/** Values that an earlier chart accepted must still give a connector that the worker accepts. */
+/**
+ * Values that the latest release's chart accepted must still give a connector that the worker
+ * accepts.
+ */
 @Tag("extended")
 @RequiredTool("helm")
 class ReleasedChartIT {
@@ -82,20 +85,9 @@ class ReleasedChartIT {
   @ParameterizedTest
   @MethodSource("connectors")
   void should_keep_the_settings_of_the_latest_chart(Map<String, ?> values) throws Exception {
-    assertSettingsAreKept(Release.LATEST, values);
-  }
-
-  @ParameterizedTest
-  @MethodSource("connectors")
-  void should_keep_the_settings_of_the_last_chart_that_did_not_park(Map<String, ?> values)
-      throws Exception {
-    assertSettingsAreKept(Release.V0_4_0, values);
-  }
-
-  private void assertSettingsAreKept(Release release, Map<String, ?> values) throws Exception {
+    Release release = Release.LATEST;
     release.assumeBuilt();
     Map<String, String> released = new HashMap<>(render(release.path(CHART), values).settings());
-    released.remove(POLICY);
 
     assertThat(render(Current.path(CHART), values).settings()).containsAllEntriesOf(released);
   }

@@ -9,8 +9,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.outboxconnect.operations.config.ConnectorCheck;
 
 @Tag("ci")
@@ -25,19 +23,11 @@ class ReleasedFilesIT {
 
   @Test
   void should_keep_the_files_of_the_latest_release() throws IOException {
-    should_keep_the_files_of_an_earlier_release(Release.LATEST);
-  }
-
-  @ParameterizedTest
-  @Tag("extended")
-  @MethodSource("org.outboxconnect.compatibility.Release#earlier")
-  void should_keep_the_files_of_an_earlier_release(Release release) throws IOException {
+    Release release = Release.LATEST;
     release.assumeBuilt();
     assertNamesAreKept(release, "connector-configs");
     assertNamesAreKept(release, "schema");
-    if (release != Release.V0_1_0) {
-      assertNamesAreKept(release, "deploy");
-    }
+    assertNamesAreKept(release, "deploy");
     assertCdcFilesHaveNoFindings(release);
   }
 

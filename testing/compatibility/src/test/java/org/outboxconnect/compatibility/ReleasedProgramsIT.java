@@ -23,11 +23,12 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.stack.process.ChildProcess;
+import org.outboxconnect.testing.RequiredTool;
 
 /**
- * The programs of the latest release must work on a new installation of the working tree. Unlike in
- * {@link ReleasedToolsIT}, a refusal is a failure. The tests share the installation, so those that
- * damage or remove it run last.
+ * The programs of the latest release must work on a new installation of the working tree. The tests
+ * share the installation, so those that damage or remove it run last.
  */
 @Tag("extended")
 @ParameterizedClass(name = "installed by {0}")
@@ -205,6 +206,29 @@ class ReleasedProgramsIT {
 
   @Test
   @Order(Order.DEFAULT + 3)
+  @RequiredTool("psql")
+  void should_deliver_the_events_of_a_slot_that_the_scripts_retire_and_create_again()
+      throws Exception {
+    worker.rest().stop(connector());
+    Servers.awaitIdleSlots();
+    List<Event> events = new ArrayList<>(write());
+
+    psql("admin/1_roles", "admin/2_publication", "admin/3_slot");
+    psql("recovery/repair_slot", "recovery/retire_slot");
+    assertThat(admin.column("SELECT slot_name FROM pg_replication_slots")).isEmpty();
+    events.addAll(write());
+    psql("admin/3_slot", "recovery/resend");
+    worker.rest().resume(connector());
+
+    events.addAll(write());
+    topics.awaitDelivery(events);
+    await("the confirmation of these events, which uninstall needs")
+        .atMost(UpgradeIT.TIMEOUT)
+        .until(() -> admin.column("SELECT 1 FROM outbox_fallback").isEmpty());
+  }
+
+  @Test
+  @Order(Order.DEFAULT + 4)
   void should_uninstall_so_that_a_new_installation_works() throws Exception {
     outboxctl("uninstall --yes --connector " + connector());
     outboxctl("uninstall --yes --inbox-only");
@@ -230,6 +254,23 @@ class ReleasedProgramsIT {
   /** Each installation has its own name, because offsets outlive a connector. */
   private String connector() {
     return installer == Installer.OUTBOXCTL ? "installed" : "migrated";
+  }
+
+  private static void psql(String... scripts) {
+    List<String> command = new ArrayList<>(List.of("psql", "-X", "-v", "ON_ERROR_STOP=1"));
+    for (String script : scripts) {
+      command.add("--file=" + RELEASE.path("schema/" + script + ".sql").toAbsolutePath());
+    }
+    try (ChildProcess psql =
+        ChildProcess.start(
+            "psql",
+            command,
+            Servers.environment(Worker.DATABASE),
+            Servers.FOLDER.path(),
+            Servers.FOLDER.log("psql"))) {
+      assertThat(psql.awaitExit(UpgradeIT.TIMEOUT)).as("end of %s", command).isTrue();
+      assertThat(psql.exitCode()).as(psql.logTail(10)).hasValue(0);
+    }
   }
 
   private Outboxctl.Result outboxctl(String arguments) throws Exception {

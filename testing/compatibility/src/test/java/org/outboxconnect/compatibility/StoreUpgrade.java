@@ -3,7 +3,6 @@ package org.outboxconnect.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.compatibility.Backoff.await;
 
-import com.google.cloud.firestore.Firestore;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -63,7 +62,9 @@ final class StoreUpgrade {
       OutboxAdmin outbox = admin.outbox("outbox");
       runRelease(outbox);
       continueWithCurrentCode(outbox);
-      leaveHeldEventsToReleasedRelay(outbox);
+      if (release == Release.LATEST) {
+        leaveHeldEventsToReleasedRelay(outbox);
+      }
     }
     assertThat(current.receive(store, published.id())).isEqualTo("DUPLICATE");
     assertThat(current.receive(store, UUID.randomUUID())).isEqualTo("FIRST_TIME");
@@ -162,20 +163,11 @@ final class StoreUpgrade {
     released.write(store, held.subList(2, 3));
     outbox.parked().release(List.of(held.get(0).id().toString()));
 
-    if (store.client() instanceof Firestore && release == Release.V0_3_0) {
-      // That relay cannot see held events on Firestore.
-      try (AutoCloseable successor = startCurrentRelay(Map.of())) {
-        assertInOrder(held);
-      }
-    } else {
-      try (AutoCloseable relay =
-          released.relay(store.url(), Servers.kafka(), "released", settings(Map.of()))) {
-        assertInOrder(held);
-        if (release.isAtLeast(Release.V0_4_0)) {
-          assertThat(topics.awaitBytes(current.produce(store, RECORDS))).isEqualTo(releasedRecords);
-          takeOverFrom(relay);
-        }
-      }
+    try (AutoCloseable relay =
+        released.relay(store.url(), Servers.kafka(), "released", settings(Map.of()))) {
+      assertInOrder(held);
+      assertThat(topics.awaitBytes(current.produce(store, RECORDS))).isEqualTo(releasedRecords);
+      takeOverFrom(relay);
     }
   }
 

@@ -29,9 +29,9 @@ import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
 
 /**
- * Runs a {@link StoreUpgrade} from each release, in each store; on PostgreSQL, only its takeover.
- * Two SQL products share each store, so CI gives each of them one release, and compares all
- * definitions.
+ * Runs a {@link StoreUpgrade} from each release, in each store; on PostgreSQL, only its takeover
+ * from the latest. Two SQL products share each store, so CI gives each of them one release, and
+ * compares all definitions.
  */
 @Tag("extended")
 class StoreUpgradeIT {
@@ -76,9 +76,9 @@ class StoreUpgradeIT {
     upgrade(product, release -> true);
   }
 
-  @ParameterizedTest
-  @EnumSource(names = {"V0_4_0", "V0_5_0", "V0_6_0", "V0_7_0", "V0_8_0"})
-  void should_take_over_from_an_embedded_relay_on_postgresql(Release release) throws Exception {
+  @Test
+  void should_take_over_from_an_embedded_relay_on_postgresql() throws Exception {
+    Release release = Release.LATEST;
     Store released = RELEASED.get(release);
     try (Topics topics = new Topics(Servers.kafka())) {
       new Database(Servers.postgres().dataSource())

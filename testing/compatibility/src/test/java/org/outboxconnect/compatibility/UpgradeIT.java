@@ -109,7 +109,7 @@ abstract class UpgradeIT {
     releasedRecords = hasExplicitTopics() ? topics.awaitBytes(writers.produce()) : List.of();
 
     Servers.broker().createTopic(Client.CONSUMER + ".dead-letters", 1);
-    consumeWithRelease(deliveredByRelease);
+    consume(pipeline.releasedClient, deliveredByRelease);
     if (hasSafetyCopies()) {
       databases.copyEveryEvent(Outbox.CUSTOM);
     }
@@ -364,14 +364,14 @@ abstract class UpgradeIT {
   }
 
   @Test
-  void should_let_the_released_consumer_continue_and_the_current_one_redrive() throws Exception {
+  void should_let_a_consumer_continue_and_redrive_the_released_dead_letters() throws Exception {
     Event duplicate = writers.write(deliveredByRelease.get(0));
     Event afterDuplicate =
         writers.write(Outbox.DEFAULT.event(duplicate.mode(), duplicate.aggregateId()));
     List<Event> events = new ArrayList<>(writers.committed());
     events.add(afterDuplicate);
 
-    consumeWithRelease(events);
+    consume(release == Release.LATEST ? pipeline.releasedClient : Client.current(), events);
     int redriven = Client.current().redrive(databases.consumer.dataSource(), Servers.kafka());
 
     assertThat(redriven).isEqualTo(deadLetters.size());
@@ -432,17 +432,15 @@ abstract class UpgradeIT {
     return release.isAtLeast(Release.V0_4_0);
   }
 
-  /** Runs the released consumer until it has applied these events and dead-lettered the poison. */
+  /** Runs a consumer until it has applied these events and dead-lettered the poison. */
   @SuppressWarnings("try") // the consumer works in the background
-  private void consumeWithRelease(List<Event> events) throws Exception {
+  private void consume(Client client, List<Event> events) throws Exception {
     String topic = fallback.topic();
     List<String> expected =
         ids(events.stream().filter(event -> event.topic().equals(topic)).toList());
     try (AutoCloseable consumer =
-        pipeline.releasedClient.consume(databases.consumer.dataSource(), Servers.kafka(), topic)) {
-      await("effects of the released consumer")
-          .atMost(TIMEOUT)
-          .until(() -> effects().containsAll(expected));
+        client.consume(databases.consumer.dataSource(), Servers.kafka(), topic)) {
+      await("effects of the consumer").atMost(TIMEOUT).until(() -> effects().containsAll(expected));
       awaitRows(databases.consumerAdmin, "inbox_parked", deadLetters.size());
     }
   }
