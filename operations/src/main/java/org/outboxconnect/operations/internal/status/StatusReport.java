@@ -178,8 +178,8 @@ final class StatusReport {
 
   /**
    * Adds the problems that the monitor's rules detect, except those that this command has already
-   * found itself. The added problems are advice instead of findings, so that the exit code stays
-   * compatible with earlier releases.
+   * found itself. The added problems are advice instead of findings, so they do not change the exit
+   * code.
    *
    * @param hasOwnDelayLimit whether the user has given {@code --max-delay}. That option replaces
    *     the monitor's threshold, so the delays that the monitor's rules report are then left out

@@ -34,8 +34,7 @@ public record Envelope(
   /**
    * The name of a member of the JSON column {@code headers}. The member passes the explicit topic
    * to the SQL write functions in PostgreSQL. The functions check that the relay allows this topic,
-   * and then remove the member. The functions of an earlier schema version reject an event with
-   * this member, because the member's name is reserved.
+   * and then remove the member.
    */
   public static final String TOPIC_MEMBER = "__connect.outbox.topic";
 
@@ -54,9 +53,6 @@ public record Envelope(
    * <p>An operator can correct the timestamp in the envelope, with {@code outboxctl parked retry
    * --set}. The timestamp then differs from this member, so the relay does not replace the
    * timestamp.
-   *
-   * <p>The member is stored in {@code headers} because relays of earlier releases ignore it there,
-   * whereas they would reject an unknown member of the envelope.
    */
   public static final String SENT_AT = "__outbox.sentAt";
 

@@ -59,7 +59,7 @@ public final class MixedReleases {
   /**
    * Whether a manifest belongs to a jar of Outbox Connect, judging by its title or its module name.
    * A match of either attribute is enough. Neither attribute alone finds all jars: the titles of
-   * the tools' jars lack the usual prefix, and the jars of release 0.1.0 have no module names.
+   * the tools' jars lack the usual prefix, and an old jar can lack a module name.
    */
   private static boolean isOurs(Attributes entries) {
     return text(entries, "Implementation-Title").startsWith("Outbox Connect: ")

@@ -18,10 +18,9 @@ public enum PayloadFormat {
    * The name of the member of the JSON column {@code headers} that declares the payload's format.
    * The member is absent for the format JSON.
    *
-   * <p>An older release of Outbox Connect that does not know this member must not publish the
-   * encoded text of the column {@code payload} as if it were the record's value. To prevent that,
-   * the name begins with {@code __connect}. That prefix is forbidden in an event's own headers, so
-   * the older release rejects the event.
+   * <p>The name begins with {@code __connect}, which is forbidden in an event's own headers. A
+   * reader that does not know the member therefore rejects the event, instead of publishing the
+   * encoded text of the column {@code payload} as if it were the record's value.
    */
   public static final String MARKER = "__connect.outbox.payload";
 

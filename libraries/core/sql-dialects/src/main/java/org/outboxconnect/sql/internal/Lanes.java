@@ -15,8 +15,6 @@ import java.util.Optional;
  * the column {@code lane}. For an unpublished event, the lane is the number of the event's bucket,
  * plus {@link #HELD} if the event is held. Each bucket thus has two lanes. For example, bucket 5
  * has lane 5 for the events that can be sent, and lane 69 for the held events.
- *
- * <p>Writers and relays that were built for an earlier schema version ignore both columns.
  */
 public record Lanes(Table outbox) {
 

@@ -40,8 +40,7 @@ public final class RecordedReplays implements Replays {
    * long, so the line contains them only while the replay is running.
    *
    * <p>{@code rate} is the maximum number of events that the replay sends per second. A line lacks
-   * this field if an earlier release of Outbox Connect has written the line. Those releases ignore
-   * the field when they read a line, and omit it when they write the line back.
+   * this field if an earlier release of Outbox Connect has written the line.
    */
   private record Entry(
       UUID command, Run run, OutboxAdmin.Selection events, @Nullable Integer rate) {

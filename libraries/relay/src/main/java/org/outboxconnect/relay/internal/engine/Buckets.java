@@ -175,9 +175,8 @@ public final class Buckets {
    *
    * <p>This method deliberately does not call {@link StoreSession#share}. That call would add this
    * relay to the group of relays that divide the buckets among themselves. Suppose that such a
-   * group is still running, for example with an earlier release. Its relays would then leave a
-   * share of the buckets free for this relay. But this relay takes all buckets or none, so no relay
-   * would read the free buckets.
+   * group is still running. Its relays would then leave a share of the buckets free for this relay.
+   * But this relay takes all buckets or none, so no relay would read the free buckets.
    */
   private boolean acquireAll(StoreSession session) throws StoreException {
     if (!owned.addAll(session.acquire(Set.of(0)))) {

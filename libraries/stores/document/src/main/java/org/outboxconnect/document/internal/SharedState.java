@@ -70,8 +70,7 @@ final class SharedState {
     /**
      * A digest of the Kafka cluster and the topics to which the relay sends events. Relays compare
      * their digests to detect two services that share an outbox by mistake. The digest is 0 if the
-     * relay has not stored one. It is also 0 after a relay of an earlier release has rewritten the
-     * state, because such a relay does not know this field.
+     * relay has not stored one.
      */
     int destination;
 

@@ -268,10 +268,10 @@ public record OutboxRules(
       return Optional.empty();
     }
 
-    // A polling connector of an older release does not enter itself in the table outbox_registry.
-    // The database then does not know that the outbox is polled, and wrongly reports that the
-    // outbox lacks a working slot. So ignore a problem that calls for slot recovery if the outbox
-    // may have such a connector and no events are late.
+    // Until a polling relay has entered itself in the table outbox_registry, the database does not
+    // know that the outbox is polled, and wrongly reports that the outbox lacks a working slot. So
+    // ignore a problem that calls for slot recovery if the outbox may be polled and no events are
+    // late.
     boolean maybePolled =
         outbox.watch().slot() == null && status.relay().equals("unknown") && !late;
     boolean reportedForSlot =

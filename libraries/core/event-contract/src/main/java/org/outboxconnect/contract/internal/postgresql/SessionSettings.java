@@ -22,10 +22,6 @@ public final class SessionSettings {
    * clause to that statement, and binds the list to the clause's only parameter. The clause stores
    * the list in a transaction-local PostgreSQL setting, from which the registration function reads
    * it.
-   *
-   * <p>This also works if the relay and the schema are of different releases. The registration
-   * function of an earlier schema version ignores the PostgreSQL setting. A relay of an earlier
-   * release omits the clause, and so registers with an empty list.
    */
   public static final String DECLARE_TOPICS =
       "pg_catalog.set_config('outbox.explicit_topics', ?, true)";

@@ -63,8 +63,8 @@ public final class ReactiveOperationsAutoConfiguration {
             context);
     // Unless outbox.migrations.schema is set, the migrations only create a missing installation,
     // and never upgrade an existing one. Without that setting, the application also starts if the
-    // migrations fail. Both rules keep compatibility with earlier releases of the starter, which
-    // start an R2DBC application without accessing its database.
+    // migrations fail. The application's own migration tool may manage the installation, and the
+    // application may have to start without its database.
     return properties.getMigrations().getSchema() == null ? migrations.unrequested() : migrations;
   }
 
@@ -101,9 +101,8 @@ public final class ReactiveOperationsAutoConfiguration {
 
   /**
    * Whether housekeeping deletes old events from the outbox. An R2DBC application has to request
-   * this by setting {@code outbox.housekeeping.retention}. Deleting is not the default, for
-   * compatibility with releases up to 0.6.0 of the starter, which delete no events of an R2DBC
-   * application. An application may rely on that behavior to publish its old events again.
+   * this by setting {@code outbox.housekeeping.retention}. Deleting is not the default, because an
+   * application may rely on its old events to publish them again.
    */
   private static boolean cleansOutbox(OutboxProperties properties, Environment environment) {
     if (!properties.getMigrations().isOutbox()) {
