@@ -119,28 +119,6 @@ class ParkingSetupsIT {
 
     /** {@code PartialUpgradeIT} runs the policy {@code fail} on each earlier schema. */
     @Test
-    void should_apply_fail_until_the_schema_can_hold_events() throws Exception {
-      PIPELINE.run("ALTER FUNCTION outbox_cdc_hold RENAME TO not_yet_migrated");
-      try (TopicReader reader = PIPELINE.reader("Early.events")) {
-        try {
-          PIPELINE.create(parking.connector(PRESET));
-          parking.write("outbox_write", "Early", "a", 1, 10);
-          Parking.requireInOrder(reader, List.of(1));
-          parking.write("outbox_write", "Early", "a", 2, Parking.INVALID_BYTES);
-          parking.write("outbox_write", "Early", "b", 3, 10);
-          assertThat(PIPELINE.awaitFailure()).contains("Cannot send");
-        } finally {
-          PIPELINE.run("ALTER FUNCTION not_yet_migrated RENAME TO outbox_cdc_hold");
-        }
-
-        Parking.requireInOrder(reader, List.of(1, 3));
-        parking.awaitHeld(1);
-      }
-      PIPELINE.run("SELECT outbox_discard(ARRAY[parked_event_id]) FROM outbox_status");
-      parking.awaitHeld(0);
-    }
-
-    @Test
     void should_refuse_parking_where_it_cannot_work() {
       ConnectorFile preset = PIPELINE.packagedConnector();
       assertThat(errors(preset)).isEmpty();

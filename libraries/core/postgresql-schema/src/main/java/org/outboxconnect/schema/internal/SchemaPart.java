@@ -5,7 +5,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
-import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.schema.SchemaScripts;
 
 /**
@@ -15,16 +15,6 @@ import org.outboxconnect.schema.SchemaScripts;
 public enum SchemaPart {
   OUTBOX,
   INBOX;
-
-  /**
-   * Returns a row if a schema states at least the given version. The query reads the source of the
-   * function that states it, because calling the function would need privileges.
-   */
-  private static final String HAS_VERSION =
-      """
-      SELECT FROM pg_catalog.pg_proc WHERE pronamespace = pg_catalog.to_regnamespace(?) AND proname = ?::name AND pronargs = 0
-        AND substring(prosrc FROM 'SELECT ([0-9]{1,9}) -- of Outbox Connect')::integer >= ?
-      """;
 
   /**
    * Returns the part that these scripts install. Throws for {@code ADMIN} and {@code ROLES}, whose
@@ -55,7 +45,7 @@ public enum SchemaPart {
    * outboxctl install} also work on older versions.
    */
   public int oldestSupported() {
-    return this == OUTBOX ? 32 : 10;
+    return this == OUTBOX ? Installations.OLDEST_OUTBOX : 10;
   }
 
   /**
@@ -65,9 +55,7 @@ public enum SchemaPart {
    * @param schema a schema in which this part is installed, quoted for SQL
    */
   public boolean isTooOld(Connection connection, String schema) throws SQLException {
-    String function = this + "_installed_version";
-    return Queries.query(connection, HAS_VERSION, row -> true, schema, function, oldestSupported())
-        .isEmpty();
+    return Installations.isOlderThan(connection, schema, toString(), oldestSupported());
   }
 
   /** Describes an installation that {@link #isTooOld}. */
