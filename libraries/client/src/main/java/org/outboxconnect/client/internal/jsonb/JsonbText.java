@@ -11,6 +11,7 @@ import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.core.io.JsonEOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.HexFormat;
 import java.util.Optional;
 import org.outboxconnect.client.internal.Text;
 import org.outboxconnect.client.internal.event.EventFault;
@@ -63,6 +64,7 @@ public final class JsonbText {
     try (JsonParser parser = JSON.createParser(json)) {
       long bytes = new JsonbText(parser).readDocument();
       refuseRawHalves(json);
+      refuseForeignDigits(json);
       return bytes;
     } catch (IOException e) {
       throw new UncheckedIOException("reading from memory", e);
@@ -170,6 +172,23 @@ public final class JsonbText {
       throw new EventFault(
           "payload contains " + unstorable.get() + " in a JSON escape",
           "escape both code units of a surrogate pair, or neither");
+    }
+  }
+
+  /**
+   * Refuses a Unicode escape with a digit outside ASCII, as PostgreSQL does. Jackson looks only at
+   * the low byte of each digit, so it takes U+0131 for a 1, for example.
+   */
+  private static void refuseForeignDigits(String json) throws EventFault {
+    for (int at = json.indexOf('\\'); at >= 0; at = json.indexOf('\\', at + 2)) {
+      for (int digit = at + 2; json.charAt(at + 1) == 'u' && digit < at + 6; digit++) {
+        if (!HexFormat.isHexDigit(json.charAt(digit))) {
+          throw new EventFault(
+              "payload is not JSON: a Unicode escape has an invalid digit, at character "
+                  + (digit + 1),
+              "write the escape with four of the digits 0-9 and a-f");
+        }
+      }
     }
   }
 

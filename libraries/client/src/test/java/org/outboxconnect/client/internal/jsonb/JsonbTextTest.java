@@ -105,6 +105,23 @@ class JsonbTextTest {
     assertFault(json).hasMessageContaining(expected).hasMessageNotContaining("secret").hasNoCause();
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "\"\\u00ı1\"",
+        "{\"\\uİ041\": 1}",
+        "[\"\\\\\\u0041\", \"\\u004š\"]",
+        "\"\\\\\\u00ı1\""
+      })
+  void should_refuse_an_escape_with_a_digit_outside_ascii(String json) {
+    assertFault(json).hasMessageContaining("payload is not JSON");
+  }
+
+  @Test
+  void should_not_take_an_escaped_backslash_for_the_start_of_an_escape() throws EventFault {
+    assertThat(JsonbText.renderedBytes("\"\\\\u00ı1\"")).isEqualTo(10);
+  }
+
   @Test
   void should_count_lines_when_the_text_has_several() {
     assertFault("{\n  \"a\": 1\n  \"b\": 2\n}").hasMessageContaining("at line 3, column 3");
