@@ -265,8 +265,7 @@ final class DatabaseChecks {
    * Recommends a <i>safety copy</i> of every event if the server can invalidate the slot. A safety
    * copy is a duplicate in a table, from which the event can be restored after the slot is lost.
    * The recommendation is reported as advice, which does not affect the exit code, even with {@code
-   * --production}. The reason is compatibility: a setup that gets the exit code 0 from an earlier
-   * release of {@code outboxctl doctor} should get 0 from this release too.
+   * --production}, because a setup without copies is supported.
    */
   private void adviseCopies(List<Outbox> outboxes) throws SQLException {
     for (Outbox outbox : outboxes) {

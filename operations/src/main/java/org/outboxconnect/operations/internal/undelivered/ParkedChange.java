@@ -64,7 +64,7 @@ abstract class ParkedChange extends Subcommand {
         .orElseThrow(
             () ->
                 CommandException.refused(
-                    "The outbox schema is too old to list waiting events, or this login may not",
+                    "This login may not list the waiting events",
                     "run outboxctl install, and use the outbox's owner role"));
   }
 

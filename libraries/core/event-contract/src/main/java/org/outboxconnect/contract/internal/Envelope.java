@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A row states the format of its payload in the column {@code headers}. A row with an envelope
  * always states {@link PayloadFormat#BYTES}, although a payload of that format is normally a JSON
- * string and not an object. This mismatch is deliberate. It makes a relay from a release without
+ * string and not an object. This mismatch is deliberate. It makes a relay that does not read
  * envelopes reject the row. Otherwise, that relay would wrongly publish the event to the topic of
  * its aggregate type.
  *

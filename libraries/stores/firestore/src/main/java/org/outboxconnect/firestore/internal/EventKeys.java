@@ -12,10 +12,9 @@ import org.outboxconnect.document.internal.StoredForm;
  * event ID with a hash in front. Event IDs rise with time, so without the hash all writes would go
  * to one of Firestore's key ranges.
  *
- * <p>Relays of earlier releases cannot publish a document whose key has a hash. Writers therefore
- * add the hash only if the outbox has a <i>switch</i> document (see {@link #switchOf}). A new
- * installation gets that document automatically. For an existing outbox, an operator creates the
- * document after upgrading all relays.
+ * <p>An outbox that an earlier release has installed can have keys without a hash. Writers add the
+ * hash only if the outbox has a <i>switch</i> document (see {@link #switchOf}). A new installation
+ * gets that document automatically. For an existing outbox, an operator creates the document.
  */
 public final class EventKeys {
   /**

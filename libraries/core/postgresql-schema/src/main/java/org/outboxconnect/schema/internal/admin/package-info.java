@@ -1,7 +1,4 @@
-/**
- * Implements the administrative interface for PostgreSQL. It reads every schema version that has a
- * registry.
- */
+/** Implements the administrative interface for PostgreSQL. */
 @NullMarked
 package org.outboxconnect.schema.internal.admin;
 
