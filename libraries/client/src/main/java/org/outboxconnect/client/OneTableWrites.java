@@ -6,7 +6,6 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -109,7 +108,7 @@ final class OneTableWrites implements PostgresWrites {
   /** Checks the slot before the insert, because this role may be unable to delete a row. */
   private void insert(Connection connection, EventColumns columns, Form form) throws SQLException {
     if (!tryToChange(connection, form.statements.insertIfCarried(), columns.arrays(), form)) {
-      State state = Queries.query(connection, sql.state(), OneTableWrites::stateOf).get(0);
+      State state = Queries.one(connection, sql.state(), OneTableWrites::stateOf);
       if (state.keepsRows()) {
         keep(connection, columns, form, state);
       } else {
@@ -218,9 +217,7 @@ final class OneTableWrites implements PostgresWrites {
    * Aborts the transaction, so that a caller who ignores the error cannot commit without events.
    */
   private static void abort(Connection connection) throws SQLException {
-    try (Statement statement = connection.createStatement()) {
-      statement.execute(OneTableSql.ABORT);
-    }
+    Queries.execute(connection, OneTableSql.ABORT);
   }
 
   @Override

@@ -1,18 +1,14 @@
 package org.outboxconnect.operations.config;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.outboxconnect.connect.OutboxCdcSource;
 import org.outboxconnect.connect.PollingOutboxSource;
 import org.outboxconnect.connect.internal.cdc.CdcValidation;
+import org.outboxconnect.contract.internal.Resources;
 import org.outboxconnect.contract.internal.connector.ConnectorModel.Kind;
 import org.outboxconnect.records.internal.guard.UnknownKeys;
 
@@ -23,7 +19,8 @@ import org.outboxconnect.records.internal.guard.UnknownKeys;
  */
 final class KeyRules {
 
-  static final Set<String> DEBEZIUM_KEYS = readDebeziumKeys();
+  static final Set<String> DEBEZIUM_KEYS =
+      Set.copyOf(Resources.text(KeyRules.class, "debezium-connector.keys").lines().toList());
 
   private static final Map<String, String> RENAMED =
       Map.of(
@@ -181,14 +178,5 @@ final class KeyRules {
 
   private static boolean misspellsKeyConverter(String key) {
     return !UnknownKeys.misspelt(Set.of("key.converter"), Set.of(key)).isEmpty();
-  }
-
-  private static Set<String> readDebeziumKeys() {
-    try (InputStream in =
-        Objects.requireNonNull(KeyRules.class.getResourceAsStream("debezium-connector.keys"))) {
-      return Set.copyOf(new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList());
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 }

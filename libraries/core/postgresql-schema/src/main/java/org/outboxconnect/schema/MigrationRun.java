@@ -121,13 +121,13 @@ final class MigrationRun {
    */
   private int enterSchema() throws SQLException {
     if (schema != null) {
-      execute("SET LOCAL search_path = " + quote(schema));
+      execute("SET LOCAL search_path = " + Queries.identifier(schema));
     }
     Map<String, Integer> versions = SchemaMigrator.versions(connection, part);
     List<String> path = searchPath();
     for (String home : path) {
       if (versions.containsKey(home)) {
-        execute("SET LOCAL search_path = " + quote(home));
+        execute("SET LOCAL search_path = " + Queries.identifier(home));
         return versions.get(home);
       }
     }
@@ -135,7 +135,8 @@ final class MigrationRun {
     // searchPath() omits schemas that do not exist. CREATE SCHEMA IF NOT EXISTS is not used,
     // because it needs a privilege on the database even if the schema exists.
     if (schema != null && path.isEmpty()) {
-      execute("CREATE SCHEMA " + quote(schema) + ";" + CreatedSchema.mark(quote(schema)));
+      String name = Queries.identifier(schema);
+      execute("CREATE SCHEMA " + name + ";" + CreatedSchema.mark(name));
     }
     return 0;
   }
@@ -173,7 +174,7 @@ final class MigrationRun {
    * The added hint includes the schema.
    */
   private String withHint(String warning) throws SQLException {
-    String home = quote(searchPath().get(0));
+    String home = Queries.identifier(searchPath().get(0));
     if (warning.contains("were not regenerated")) {
       return warning + REGENERATE.formatted(home);
     }
@@ -210,9 +211,5 @@ final class MigrationRun {
       statement.execute(sql);
       return statement.getWarnings();
     }
-  }
-
-  private static String quote(String identifier) {
-    return '"' + identifier.replace("\"", "\"\"") + '"';
   }
 }

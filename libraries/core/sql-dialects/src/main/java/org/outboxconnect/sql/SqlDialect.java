@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
@@ -146,9 +147,7 @@ public interface SqlDialect {
    */
   default TransactionMark markTransaction(Connection connection) throws SQLException {
     String savepoint = "outbox_" + Long.toHexString(ThreadLocalRandom.current().nextLong());
-    try (Statement statement = connection.createStatement()) {
-      statement.execute("SAVEPOINT " + savepoint);
-    }
+    Queries.execute(connection, "SAVEPOINT " + savepoint);
     return () -> {
       try (Statement statement = connection.createStatement()) {
         statement.execute("RELEASE SAVEPOINT " + savepoint);

@@ -1,15 +1,10 @@
 package org.outboxconnect.test;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Objects.requireNonNull;
-
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.outboxconnect.contract.internal.Resources;
 import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 
@@ -51,11 +46,9 @@ final class TriggerFeed implements EventFeed {
   }
 
   private void install(Duration timeout) throws SQLException {
-    try (InputStream script = requireNonNull(TriggerFeed.class.getResourceAsStream("notify.sql"))) {
-      String sql = new String(script.readAllBytes(), UTF_8);
+    String sql = Resources.text(TriggerFeed.class, "notify.sql");
+    try {
       session.execute(sql.formatted(table.triggerFunction(), table.name()), timeout);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
     } catch (SQLException e) {
       // Another recorder may have installed the trigger in the meantime.
       if (!hasTrigger()) {

@@ -5,10 +5,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.StringWriter;
 import java.nio.charset.CharacterCodingException;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import org.outboxconnect.diagnosis.internal.file.FileTrouble;
 import org.snakeyaml.engine.v2.api.YamlUnicodeReader;
 
 /** Reads the text files that commands take as input. */
@@ -63,12 +62,9 @@ public final class TextFile {
       }
       return bytes;
     } catch (IOException failure) {
-      String reason =
-          failure instanceof NoSuchFileException
-              ? "no such file"
-              : failure instanceof AccessDeniedException ? "access denied" : failure.getMessage();
       throw CommandException.usage(
-          "Cannot read [%s]: %s".formatted(file, reason), "check the path and its permissions");
+          "Cannot read [%s]: %s".formatted(file, FileTrouble.whenReading(failure)),
+          "check the path and its permissions");
     }
   }
 }

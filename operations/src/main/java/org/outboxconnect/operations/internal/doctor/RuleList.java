@@ -1,14 +1,10 @@
 package org.outboxconnect.operations.internal.doctor;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Objects.requireNonNull;
-
-import java.io.IOException;
-import java.io.InputStream;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.outboxconnect.contract.internal.Resources;
 import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Output;
@@ -25,7 +21,7 @@ final class RuleList {
 
   private RuleList() {}
 
-  static ExitCode print(Output output) throws IOException {
+  static ExitCode print(Output output) {
     output.table("rules", rules());
     output.message("With --connect, doctor also applies the rules of `outboxctl config check`.");
     output.message(
@@ -35,13 +31,12 @@ final class RuleList {
 
   /**
    * Warns about each name in {@code --ignore} that is not a rule. An unknown name is not an error,
-   * because released versions of {@code outboxctl} accept any name, and scripts that pass such a
-   * name must keep working.
+   * because a script that ignores a rule must keep working if that rule is removed.
    */
-  static void warnOfUnknown(Set<String> ignored, Output output) throws IOException {
+  static void warnOfUnknown(Set<String> ignored, Output output) {
     Set<String> unknown = new TreeSet<>(ignored);
     rules().forEach(known -> unknown.remove(known.rule()));
-    lines("connector-rules.txt").forEach(unknown::remove);
+    Resources.text(RuleList.class, "connector-rules.txt").lines().forEach(unknown::remove);
     Stream.of(FindingKind.values()).map(FindingKind::rule).forEach(unknown::remove);
     for (String name : unknown) {
       output.warning(
@@ -50,16 +45,11 @@ final class RuleList {
     }
   }
 
-  private static List<Rule> rules() throws IOException {
-    return lines("rules.txt").stream()
+  private static List<Rule> rules() {
+    return Resources.text(RuleList.class, "rules.txt")
+        .lines()
         .map(line -> line.split(" \\| ", 3))
         .map(cells -> new Rule(cells[0], cells[1], cells[2]))
         .toList();
-  }
-
-  private static List<String> lines(String resource) throws IOException {
-    try (InputStream file = requireNonNull(RuleList.class.getResourceAsStream(resource))) {
-      return new String(file.readAllBytes(), UTF_8).lines().toList();
-    }
   }
 }

@@ -1,11 +1,5 @@
 package org.outboxconnect.operations.internal.server;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Objects.requireNonNull;
-
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
@@ -13,7 +7,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.operations.internal.cli.Context;
-import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.schema.internal.SchemaFiles;
 import org.postgresql.core.BaseConnection;
 import org.postgresql.core.TransactionState;
 
@@ -26,7 +20,7 @@ public final class Sql {
 
   /** Quotes a name. */
   public static String identifier(String name) {
-    return '"' + name.replace("\"", "\"\"") + '"';
+    return Queries.identifier(name);
   }
 
   /**
@@ -47,17 +41,9 @@ public final class Sql {
     for (String path : paths) {
       // Split the file before each DO block. PostgreSQL lets a DO block commit only if it is sent
       // as a statement by itself.
-      statements.addAll(List.of(read(path).split("(?m)^(?=DO \\$block\\$)", -1)));
+      statements.addAll(List.of(SchemaFiles.read(path).split("(?m)^(?=DO \\$block\\$)", -1)));
     }
     return statements;
-  }
-
-  private static String read(String path) {
-    try (InputStream in = requireNonNull(SchemaScripts.class.getResourceAsStream(path), path)) {
-      return new String(in.readAllBytes(), UTF_8);
-    } catch (IOException failure) {
-      throw new UncheckedIOException(failure);
-    }
   }
 
   /**

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.outboxconnect.client.internal.Text;
+import org.outboxconnect.contract.internal.Queries;
 
 /**
  * The name of an outbox table, from which the names of its functions are derived.
@@ -74,8 +75,8 @@ public record TableName(String schema, String table) {
 
   /** Returns the quoted name of the table's function with this suffix. */
   public String function(String suffix) {
-    String function = quote(table + suffix);
-    return schema.isEmpty() ? function : quote(schema) + "." + function;
+    String function = Queries.identifier(table + suffix);
+    return schema.isEmpty() ? function : Queries.identifier(schema) + "." + function;
   }
 
   /**
@@ -102,9 +103,5 @@ public record TableName(String schema, String table) {
    */
   static String literal(String text) {
     return "E'" + text.replace("\\", "\\\\").replace("'", "''") + "'";
-  }
-
-  private static String quote(String identifier) {
-    return '"' + identifier.replace("\"", "\"\"") + '"';
   }
 }

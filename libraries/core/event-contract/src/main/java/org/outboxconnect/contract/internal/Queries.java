@@ -62,6 +62,11 @@ public final class Queries {
     return statement;
   }
 
+  /** Quotes a name for PostgreSQL. */
+  public static String identifier(String name) {
+    return '"' + name.replace("\"", "\"\"") + '"';
+  }
+
   /** Maps the remaining rows. */
   public static <T> List<T> map(ResultSet rows, RowMapper<T> mapper) throws SQLException {
     List<T> result = new ArrayList<>();

@@ -4,7 +4,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Locale;
-import java.util.regex.Pattern;
 import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.schema.SchemaScripts;
 
@@ -74,15 +73,6 @@ public enum SchemaPart {
    */
   public String installation() {
     return SchemaFiles.read("install/" + this + ".sql");
-  }
-
-  /**
-   * Counts this part's objects of these kinds, using the list of objects in the {@link
-   * #installation} script.
-   */
-  public long count(String... kinds) {
-    String entry = "(?m)^    \\('(%s)', '%s".formatted(String.join("|", kinds), this);
-    return Pattern.compile(entry).matcher(installation()).results().count();
   }
 
   /**

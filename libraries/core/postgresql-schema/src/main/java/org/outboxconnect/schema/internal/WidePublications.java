@@ -80,7 +80,7 @@ public final class WidePublications {
    * table after the script.
    */
   public static String commandForSubscriber(SchemaPart part, String schema, int installed) {
-    String name = '"' + schema.replace("\"", "\"\"") + '"';
+    String name = Queries.identifier(schema);
     List<String> words = new ArrayList<>(List.of("psql SUBSCRIBER_URL -v ON_ERROR_STOP=1 -1"));
     if (installed == 0) {
       words.add(sql("CREATE SCHEMA IF NOT EXISTS " + name));

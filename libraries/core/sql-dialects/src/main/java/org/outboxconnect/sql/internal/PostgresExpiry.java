@@ -84,8 +84,7 @@ public record PostgresExpiry(
     long total = 0;
     long rows;
     do {
-      rows =
-          Queries.query(connection, sql.formatted(home), row -> row.getLong(1), arguments).get(0);
+      rows = Queries.one(connection, sql.formatted(home), row -> row.getLong(1), arguments);
       total += rows;
     } while (rows > 0 && !Thread.currentThread().isInterrupted());
     return total;

@@ -48,14 +48,13 @@ final class Connector {
    */
   private String configuration(Map<String, String> settings) throws IOException, SQLException {
     try (InputStream preset = ConnectContainer.resource("outbox-cdc.json")) {
-      return Queries.query(
-              database,
-              "SELECT (?::jsonb -> 'config') || jsonb_object(?, ?)",
-              row -> row.getString(1),
-              new String(preset.readAllBytes(), UTF_8),
-              database.createArrayOf("text", settings.keySet().toArray()),
-              database.createArrayOf("text", settings.values().toArray()))
-          .get(0);
+      return Queries.one(
+          database,
+          "SELECT (?::jsonb -> 'config') || jsonb_object(?, ?)",
+          row -> row.getString(1),
+          new String(preset.readAllBytes(), UTF_8),
+          database.createArrayOf("text", settings.keySet().toArray()),
+          database.createArrayOf("text", settings.values().toArray()));
     }
   }
 

@@ -118,12 +118,11 @@ final class ParkedTable {
     lastResolved =
         aggregates.isEmpty()
             ? NONE
-            : Queries.query(
-                    connection,
-                    resolved,
-                    row -> row.getString(1),
-                    connection.createArrayOf("text", aggregates.toArray()))
-                .get(0);
+            : Queries.one(
+                connection,
+                resolved,
+                row -> row.getString(1),
+                connection.createArrayOf("text", aggregates.toArray()));
     return !lastResolved.equals(NONE) && !lastResolved.equals(before);
   }
 }

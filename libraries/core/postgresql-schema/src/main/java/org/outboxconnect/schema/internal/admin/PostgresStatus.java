@@ -111,9 +111,8 @@ public record PostgresStatus(PostgresClient database, String table) {
         .isEmpty()) {
       return Long.MIN_VALUE;
     }
-    return Queries.query(
-            connection, "SELECT %s(?::regclass)".formatted(function), row -> row.getLong(1), table)
-        .get(0);
+    return Queries.one(
+        connection, "SELECT %s(?::regclass)".formatted(function), row -> row.getLong(1), table);
   }
 
   /**
