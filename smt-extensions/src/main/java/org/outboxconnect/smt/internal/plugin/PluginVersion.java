@@ -15,19 +15,13 @@ public final class PluginVersion {
 
   private static final String RESOURCE = "/org/outboxconnect/smt/version.properties";
 
+  private static final String CURRENT = read(PluginVersion.class.getResourceAsStream(RESOURCE));
+
   private PluginVersion() {}
 
   /** The version of this jar. */
   public static String current() {
-    return Holder.CURRENT;
-  }
-
-  /**
-   * Delays reading the resource until the first call of {@code current()}, so that loading a plugin
-   * class does no work.
-   */
-  private static final class Holder {
-    private static final String CURRENT = read(PluginVersion.class.getResourceAsStream(RESOURCE));
+    return CURRENT;
   }
 
   static String read(@Nullable InputStream resource) {

@@ -26,13 +26,6 @@ public final class StoreAdminException extends RuntimeException {
   private final Kind kind;
   private final Hinted hinted;
 
-  /** Creates an exception with a complete message. */
-  public StoreAdminException(Kind kind, String message) {
-    super(message);
-    this.kind = kind;
-    this.hinted = new Hinted(message, "");
-  }
-
   /** Creates an exception with a problem and what to do about it. */
   public StoreAdminException(Kind kind, String problem, String hint) {
     super(new Hinted(problem, hint).message());

@@ -183,11 +183,6 @@ final class SharedState {
         Failure.OTHER, "The outbox's state keeps changing", "run fewer relays for this outbox");
   }
 
-  /** The version of the stored record that this copy was read from or written to. */
-  long version() {
-    return version;
-  }
-
   void put(ParkedEntry entry) {
     changedEntries.put(Item.nameOf(entry.key()), entry.encode());
     entriesVersion++;

@@ -83,8 +83,4 @@ final class TopicNames {
     }
     return other.equals(topic) ? null : other;
   }
-
-  int size() {
-    return topicsByType.size();
-  }
 }

@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import org.outboxconnect.client.consumer.FailureAction;
+import org.outboxconnect.contract.internal.Causes;
 import org.outboxconnect.spring.InboxEventListener;
 
 /**
@@ -13,8 +14,6 @@ import org.outboxconnect.spring.InboxEventListener;
  * InboxEventListener}.
  */
 record FailureRules(Map<Class<?>, FailureAction> actions) {
-
-  private static final int MAX_CAUSES = 20;
 
   /**
    * Reads the rules of an annotation. If the annotation gives an exception class two different
@@ -46,8 +45,7 @@ record FailureRules(Map<Class<?>, FailureAction> actions) {
   }
 
   Optional<FailureAction> action(Throwable failure) {
-    Throwable cause = failure;
-    for (int depth = 0; cause != null && depth < MAX_CAUSES; depth++, cause = cause.getCause()) {
+    for (Throwable cause : Causes.of(failure).toList()) {
       for (Class<?> type = cause.getClass(); type != null; type = type.getSuperclass()) {
         FailureAction action = actions.get(type);
         if (action != null) {

@@ -54,17 +54,6 @@ public final class ProducerHooks implements BeanPostProcessor {
     this.replaced = new ReplacedProducer(context);
   }
 
-  /** Whether a template sends this topic through the outbox. */
-  public static boolean captures(KafkaTemplate<?, ?> template, @Nullable String topic) {
-    return topic != null
-        && factoriesOf(template).stream()
-            .flatMap(factory -> factory.getPostProcessors().stream())
-            .anyMatch(
-                processor ->
-                    processor instanceof Routing<?, ?> routing
-                        && routing.hooks().topics.captures(topic));
-  }
-
   /**
    * Hooks a bean's producer factories before the bean's {@code @PostConstruct} method runs, because
    * that method may already send records. The bean's fields are searched too, because a bean can

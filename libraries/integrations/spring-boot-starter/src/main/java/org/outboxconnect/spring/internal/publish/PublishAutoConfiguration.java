@@ -5,7 +5,6 @@ import io.r2dbc.spi.ConnectionFactory;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.outboxconnect.client.CurrentTransaction;
 import org.outboxconnect.client.OutboxWriter;
@@ -171,42 +170,25 @@ public final class PublishAutoConfiguration {
   }
 
   private static final class Meters {
-    private static Supplier<Optional<MeterRegistry>> registry(BeanFactory beans) {
-      return SingletonSupplier.of(
-              () -> Optional.ofNullable(beans.getBeanProvider(MeterRegistry.class).getIfUnique()))
-          ::obtain;
+    private static Consumer<String[]> counter(BeanFactory beans, String name) {
+      SingletonSupplier<Optional<MeterRegistry>> registry =
+          SingletonSupplier.of(
+              () -> Optional.ofNullable(beans.getBeanProvider(MeterRegistry.class).getIfUnique()));
+      return tags ->
+          registry
+              .obtain()
+              .ifPresent(meters -> meters.counter(MeterNames.of(name, meters), tags).increment());
     }
 
     static Consumer<String> outsideCounter(BeanFactory beans) {
-      Supplier<Optional<MeterRegistry>> registry = registry(beans);
-      return topic ->
-          registry
-              .get()
-              .ifPresent(
-                  meters ->
-                      meters
-                          .counter(
-                              MeterNames.of("outbox.kafka.outside.transaction", meters),
-                              "topic",
-                              topic)
-                          .increment());
+      Consumer<String[]> counter = counter(beans, "outbox.kafka.outside.transaction");
+      return topic -> counter.accept(new String[] {"topic", topic});
     }
 
     static BiConsumer<String, String> counter(BeanFactory beans) {
-      Supplier<Optional<MeterRegistry>> registry = registry(beans);
+      Consumer<String[]> counter = counter(beans, "outbox.events.committed");
       return (aggregate, type) ->
-          registry
-              .get()
-              .ifPresent(
-                  meters ->
-                      meters
-                          .counter(
-                              MeterNames.of("outbox.events.committed", meters),
-                              "aggregate",
-                              aggregate,
-                              "type",
-                              type)
-                          .increment());
+          counter.accept(new String[] {"aggregate", aggregate, "type", type});
     }
   }
 
