@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.outboxconnect.contract.internal.postgresql.GapNotes;
 import org.outboxconnect.diagnosis.internal.sample.Archiver;
 import org.outboxconnect.diagnosis.internal.sample.Checkpoint;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
@@ -69,7 +70,7 @@ public final class Look {
   public OutboxMode mode = OutboxMode.TRANSIENT;
   public long inserted;
   public WaitingRows waiting = WaitingRows.NONE;
-  public Publication publication = new Publication("outbox", true, true, true);
+  public Publication publication = new Publication("outbox", true, true, true, GapNotes.NONE);
   public ConnectSample connector;
   public RelayStatus relay;
   public Duration checkpointAge = Duration.ofMinutes(1);
@@ -143,8 +144,8 @@ public final class Look {
   public ServerSample sample() {
     return new ServerSample(
         now,
-        180004,
-        new ServerPosition(standby, new Lsn(head), new Lsn(head)),
+        new ServerSample.Postgres(
+            180004, new ServerPosition(standby, new Lsn(head), new Lsn(head))),
         present ? List.of(slot()) : List.of(),
         surroundings(),
         List.of(outbox()),
@@ -159,7 +160,7 @@ public final class Look {
         new SlotSample.Holds(
             lsn(restart), logical ? lsn(confirmed) : null, null, catalogXminAge, null, null, null),
         new SlotSample.Wal(status, safeBytes, invalidation, null),
-        new SlotSample.Flags(false, null, false, synced),
+        new SlotSample.Flags(false, false, synced),
         sender());
   }
 
@@ -188,15 +189,16 @@ public final class Look {
     return new Surroundings(
         Reading.known(new ServerIdentity(systemIdentifier, timeline, startedAt)),
         Reading.known(new Settings(settings)),
-        Reading.known(new Checkpoint(checkpointAge, new Lsn(0))),
+        Reading.known(new Checkpoint(checkpointAge)),
         writers(),
         Reading.known(new OpenTransactions(0, null)),
-        Reading.known(
-            Map.of(SLOT, new SlotStatistics(0, spilled, 0, transactions, 0, statisticsReset))),
+        Reading.known(Map.of(SLOT, new SlotStatistics(spilled, 0, transactions, statisticsReset))),
         archiver == null ? Reading.unknown(Reason.NOT_APPLICABLE, "") : Reading.known(archiver),
         walDirectoryBytes == null
             ? Reading.unknown(Reason.MISSING_PRIVILEGE, "pg_monitor")
-            : Reading.known(new WalDirectory(1, walDirectoryBytes)));
+            : Reading.known(new WalDirectory(1, walDirectoryBytes)),
+        Reading.unknown(Reason.NOT_APPLICABLE, "not read"),
+        Reading.unknown(Reason.NOT_APPLICABLE, "not read"));
   }
 
   private Reading<OpenTransactions> writers() {
@@ -215,6 +217,7 @@ public final class Look {
         Reading.known(publication),
         Reading.known(new OutboxStatistics(0, 0, inserted, inserted)),
         Reading.known(waiting),
-        relay);
+        relay,
+        null);
   }
 }

@@ -36,8 +36,7 @@ final class Stretch {
   ServerSample apply(ServerSample sample) {
     return new ServerSample(
         sample.takenAt(),
-        sample.version(),
-        sample.position(),
+        sample.postgres(),
         sample.slots().stream().map(this::slot).toList(),
         surroundings(sample.around()),
         sample.outboxes(),
@@ -60,12 +59,14 @@ final class Stretch {
     return new Surroundings(
         around.identity(),
         around.settings(),
-        map(around.checkpoint(), last -> new Checkpoint(age(last.age()), last.redo())),
+        map(around.checkpoint(), last -> new Checkpoint(age(last.age()))),
         map(around.writers(), this::transactions),
         map(around.prepared(), this::transactions),
         around.statistics(),
         map(around.archiver(), this::archiver),
-        around.walDirectory());
+        around.walDirectory(),
+        around.lacksStandbys(),
+        around.copiesBytes());
   }
 
   private static <T> Reading<T> map(Reading<T> reading, UnaryOperator<T> change) {

@@ -64,13 +64,6 @@ final class AlertBody {
     json.writeStringField("since", message.since().toString());
     json.writeStringField("at", message.at().toString());
     json.writeStringField("sent_at", sentAt.toString());
-    if (finding.slot() != null) {
-      json.writeFieldName("slot");
-      StatusJson.writeSlot(json, finding.slot());
-    }
-    if (finding.outbox() != null) {
-      json.writeFieldName("outbox");
-      StatusJson.writeOutbox(json, finding.outbox());
-    }
+    StatusJson.writeSubjects(json, finding.slot(), finding.outbox());
   }
 }

@@ -8,6 +8,7 @@ import java.util.logging.LogManager;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Causes;
 import org.outboxconnect.diagnosis.internal.watch.DriverLog;
 
 /**
@@ -36,7 +37,8 @@ final class LogLine extends Formatter {
 
   @Override
   public String format(LogRecord event) {
-    String text = formatMessage(event) + causes(event.getThrown());
+    String text =
+        formatMessage(event) + (event.getThrown() == null ? "" : causes(event.getThrown()));
     return "%s %s %s: %s%n"
         .formatted(
             event.getInstant().truncatedTo(ChronoUnit.MILLIS),
@@ -63,15 +65,13 @@ final class LogLine extends Formatter {
    * Lists an exception and its causes, each with only its top stack frame. That frame is enough to
    * find where the exception was thrown.
    */
-  private static String causes(@Nullable Throwable thrown) {
+  private static String causes(Throwable thrown) {
     StringBuilder text = new StringBuilder();
-    Throwable cause = thrown;
-    for (int depth = 0; cause != null && depth < MAX_CAUSES; depth++) {
+    for (Throwable cause : Causes.of(thrown).limit(MAX_CAUSES).toList()) {
       text.append(text.isEmpty() ? ": " : ", caused by ").append(cause);
       if (cause.getStackTrace().length > 0) {
         text.append(" at ").append(cause.getStackTrace()[0]);
       }
-      cause = cause.getCause();
     }
     return text.toString();
   }

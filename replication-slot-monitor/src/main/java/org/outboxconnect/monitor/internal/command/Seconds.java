@@ -1,7 +1,7 @@
 package org.outboxconnect.monitor.internal.command;
 
 import java.time.Duration;
-import org.outboxconnect.monitor.internal.config.Durations;
+import org.outboxconnect.contract.internal.DurationText;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
@@ -16,7 +16,7 @@ final class Seconds implements ITypeConverter<Duration> {
 
   @Override
   public Duration convert(String text) {
-    Duration time = Durations.parse(text);
+    Duration time = DurationText.parse(text).orElse(null);
     if (time == null || time.compareTo(LEAST) < 0 || time.compareTo(MOST) > 0) {
       throw new TypeConversionException("expected a duration from 1s to 1h");
     }

@@ -40,14 +40,9 @@ public final class ConfigLoader {
     return load(file, environment, Arguments.NONE, false);
   }
 
-  /** Like {@link #load(Path, Map)}, and also checks that the secret files are readable. */
-  public static MonitorConfig check(@Nullable Path file, Map<String, String> environment) {
-    return load(file, environment, Arguments.NONE, true);
-  }
-
   /**
    * Like {@link #load(Path, Map)}, and also applies the command-line options. If {@code checkFiles}
-   * is true, it checks that the secret files are readable, as {@link #check} does.
+   * is true, it checks that the secret files are readable.
    */
   public static MonitorConfig load(
       @Nullable Path file, Map<String, String> environment, Arguments options, boolean checkFiles) {

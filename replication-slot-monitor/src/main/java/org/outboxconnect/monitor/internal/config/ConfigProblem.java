@@ -1,7 +1,5 @@
 package org.outboxconnect.monitor.internal.config;
 
-import static java.util.Objects.requireNonNull;
-
 /**
  * One configuration error. It contains no secret.
  *
@@ -13,14 +11,6 @@ import static java.util.Objects.requireNonNull;
  * @param hint what to do
  */
 public record ConfigProblem(String path, String expected, String found, String hint) {
-
-  /** Refuses nulls. */
-  public ConfigProblem {
-    requireNonNull(path, "path");
-    requireNonNull(expected, "expected");
-    requireNonNull(found, "found");
-    requireNonNull(hint, "hint");
-  }
 
   /** Formats the problem as one line. */
   @Override

@@ -2,13 +2,9 @@ package org.outboxconnect.monitor.internal.config;
 
 import java.time.Duration;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import org.outboxconnect.contract.internal.DurationText;
 
-/**
- * Parses and formats durations such as {@code 500ms}, {@code 15s}, {@code 1h30m}, or in ISO 8601.
- */
-public final class Durations {
+/** Formats the durations of the configuration. {@code DurationText} reads them. */
+final class Durations {
 
   private static final Map<String, Duration> UNITS =
       Map.of(
@@ -19,11 +15,6 @@ public final class Durations {
           "d", Duration.ofDays(1));
 
   private Durations() {}
-
-  /** Parses a duration; null if the text is not one. */
-  public static @Nullable Duration parse(String text) {
-    return DurationText.parse(text).orElse(null);
-  }
 
   /**
    * Formats a duration in the largest unit that gives a whole number, for example {@code 90s} or

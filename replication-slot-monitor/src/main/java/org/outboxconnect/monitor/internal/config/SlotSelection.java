@@ -17,9 +17,6 @@ import java.util.stream.Stream;
  */
 public record SlotSelection(List<String> include, List<String> exclude, Set<String> expected) {
 
-  /** Selects every slot, and does not require any particular slot to exist. */
-  public static final SlotSelection ALL = new SlotSelection(List.of("*"), List.of(), Set.of());
-
   /** Copies the collections. */
   public SlotSelection {
     include = List.copyOf(include);

@@ -1,6 +1,5 @@
 package org.outboxconnect.monitor.internal.config;
 
-import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import java.net.URI;
@@ -16,6 +15,7 @@ import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.DurationText;
 
 /**
  * The syntax of a setting's value.
@@ -67,10 +67,11 @@ record ValueSyntax<T>(
   }
 
   static ValueSyntax<Duration> duration(String shortest, String longest) {
-    Duration min = requireNonNull(Durations.parse(shortest));
-    Duration max = requireNonNull(Durations.parse(longest));
+    Duration min = DurationText.parse(shortest).orElseThrow();
+    Duration max = DurationText.parse(longest).orElseThrow();
     String expected = "a duration from %s to %s such as 90s or 5m".formatted(shortest, longest);
-    return new ValueSyntax<>(expected, text -> within(Durations.parse(text), min, max), min, false);
+    return new ValueSyntax<>(
+        expected, text -> within(DurationText.parse(text).orElse(null), min, max), min, false);
   }
 
   static ValueSyntax<Long> number(long max) {

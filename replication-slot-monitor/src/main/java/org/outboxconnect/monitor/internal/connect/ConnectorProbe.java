@@ -58,14 +58,9 @@ final class ConnectorProbe {
    * offsets with the slot's position, and reads that position from the database before it calls
    * this method. If the monitor read the offsets first, the slot could advance between the two
    * readings, and wrongly appear to be ahead of the connector.
-   */
-  Reading<ConnectSample> read(String connector) {
-    return read(connector, true);
-  }
-
-  /**
-   * Like {@link #read(String)}, but requests the offsets only if {@code areOffsetsDue} is true, or
-   * if the connector or a task is not running.
+   *
+   * @param areOffsetsDue whether to request the offsets even if the connector and all its tasks are
+   *     running
    */
   Reading<ConnectSample> read(String connector, boolean areOffsetsDue) {
     TimeLeft time = TimeLeft.of(TIMEOUT);

@@ -59,29 +59,6 @@ public final class MonitorServer implements AutoCloseable {
   }
 
   /**
-   * Binds the address and starts serving.
-   *
-   * @param listen the address; port 0 for any free one
-   * @param board supplies the status for each request
-   * @param alive whether the monitor is polling; called for each request
-   * @param registry holds the metrics to serve; this method adds the metrics that are computed from
-   *     the board's status
-   * @param clock used to compute the age of the status
-   * @throws ListenException if the address can't be used; in that case, no metrics have been added
-   *     to the registry
-   */
-  public static MonitorServer start(
-      MonitorConfig.Listen listen,
-      StatusBoard board,
-      BooleanSupplier alive,
-      PrometheusRegistry registry,
-      InstantSource clock) {
-    MonitorServer server = bind(listen);
-    server.serve(board, alive, registry, clock);
-    return server;
-  }
-
-  /**
    * Starts to answer requests, and registers the metrics that are computed from the board's status.
    * Call this method only once.
    *

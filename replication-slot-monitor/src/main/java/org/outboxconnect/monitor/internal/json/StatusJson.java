@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.OutputStream;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.status.MonitorStatus;
 import org.outboxconnect.diagnosis.internal.status.OutboxStatus;
 import org.outboxconnect.diagnosis.internal.status.SlotStatus;
@@ -70,25 +71,20 @@ public final class StatusJson {
   }
 
   /**
-   * Writes one slot as an object. It omits the member {@code trend}, which lists the slot's recent
-   * measurements.
+   * Writes the members {@code slot} and {@code outbox} into the current object, and omits one that
+   * is null. The slot has no member {@code trend}, which lists its recent measurements.
    *
    * @throws IOException if writing to the generator's target fails
    */
-  public static void writeSlot(JsonGenerator json, SlotStatus slot) throws IOException {
-    json.writeStartObject();
-    new SlotJson(new Fields(json), slot).write();
-    json.writeEndObject();
-  }
-
-  /**
-   * Writes one outbox as an object.
-   *
-   * @throws IOException if writing to the generator's target fails
-   */
-  public static void writeOutbox(JsonGenerator json, OutboxStatus outbox) throws IOException {
-    json.writeStartObject();
-    new OutboxJson(new Fields(json)).write(outbox);
-    json.writeEndObject();
+  public static void writeSubjects(
+      JsonGenerator json, @Nullable SlotStatus slot, @Nullable OutboxStatus outbox)
+      throws IOException {
+    Fields fields = new Fields(json);
+    if (slot != null) {
+      fields.object("slot", new SlotJson(fields, slot)::write);
+    }
+    if (outbox != null) {
+      fields.object("outbox", outbox, new OutboxJson(fields)::write);
+    }
   }
 }

@@ -1,7 +1,5 @@
 package org.outboxconnect.monitor.internal.metrics;
 
-import static java.util.Objects.requireNonNull;
-
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.MetricFamilyDescriptor;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
@@ -65,7 +63,7 @@ public final class StatusMetrics implements MultiCollector {
    * scrape.
    */
   public StatusMetrics(StatusBoard board) {
-    this.board = requireNonNull(board, "board");
+    this.board = board;
   }
 
   @Override

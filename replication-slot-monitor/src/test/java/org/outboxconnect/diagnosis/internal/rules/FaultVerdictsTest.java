@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.outboxconnect.contract.internal.postgresql.GapNotes;
 import org.outboxconnect.diagnosis.internal.forecast.Limits;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSample;
 import org.outboxconnect.diagnosis.internal.sample.ConnectSamples;
@@ -140,9 +141,9 @@ class FaultVerdictsTest {
   void should_be_critical_at_once_when_the_publication_is_wrong() {
     for (Publication wrong :
         List.of(
-            new Publication("outbox", false, false, false),
-            new Publication("outbox", true, true, false),
-            new Publication("outbox", true, false, true))) {
+            new Publication("outbox", false, false, false, GapNotes.NONE),
+            new Publication("outbox", true, true, false, GapNotes.NONE),
+            new Publication("outbox", true, false, true, GapNotes.NONE))) {
       assertThat(scene.next(look -> look.publication = wrong))
           .matches(says(Verdict.PUBLICATION_WRONG, CRITICAL));
     }
@@ -155,7 +156,7 @@ class FaultVerdictsTest {
             scene.next(
                 look -> {
                   look.write(MB).consume();
-                  look.publication = new Publication("outbox", true, true, false);
+                  look.publication = new Publication("outbox", true, true, false, GapNotes.NONE);
                 }))
         .matches(says(Verdict.HEALTHY, OK));
   }

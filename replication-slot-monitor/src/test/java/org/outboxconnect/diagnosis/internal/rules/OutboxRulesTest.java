@@ -163,7 +163,7 @@ class OutboxRulesTest {
             age,
             Duration.ofSeconds(2),
             WaitingRows.NONE,
-            new RelayStatus.Parked(parked, "id", "topic-key"),
+            new RelayStatus.Parked(parked, "id", "topic-key", false),
             new RelayStatus.Errors(0, "", null),
             0,
             code == null ? null : "Events are held.",
@@ -262,7 +262,7 @@ class OutboxRulesTest {
         age,
         heartbeat == null ? null : Duration.ofSeconds(heartbeat),
         WaitingRows.NONE,
-        new RelayStatus.Parked(0, "", ""),
+        new RelayStatus.Parked(0, "", "", false),
         new RelayStatus.Errors(1, "timeout", errorAge),
         0,
         null,
@@ -280,6 +280,7 @@ class OutboxRulesTest {
         Reading.unknown(Reading.Reason.NOT_APPLICABLE, ""),
         Reading.unknown(Reading.Reason.FAILED, ""),
         Reading.known(rows),
-        status);
+        status,
+        null);
   }
 }

@@ -81,7 +81,7 @@ class SpillVerdictsTest {
         LONG,
         LONG,
         WaitingRows.NONE,
-        new RelayStatus.Parked(0, "", ""),
+        new RelayStatus.Parked(0, "", "", false),
         new RelayStatus.Errors(0, "", null),
         0,
         null,

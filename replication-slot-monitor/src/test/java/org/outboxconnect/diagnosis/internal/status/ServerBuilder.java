@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.outboxconnect.contract.internal.postgresql.GapNotes;
 import org.outboxconnect.diagnosis.internal.history.SlotPoint;
 import org.outboxconnect.diagnosis.internal.rules.Commands;
 import org.outboxconnect.diagnosis.internal.rules.OutboxRules;
@@ -121,9 +122,10 @@ public final class ServerBuilder {
     OutboxSample sample =
         new OutboxSample(
             new OutboxWatch("public", table, mode, slot, "outbox"),
-            Reading.known(new Publication("outbox", true, true, true)),
+            Reading.known(new Publication("outbox", true, true, true, GapNotes.NONE)),
             Reading.known(new OutboxStatistics(120_000, 300, 4_000_000, 3_880_000)),
             waiting,
+            null,
             null);
     Duration oldest = waiting.value().map(WaitingRows::oldest).orElse(null);
     outboxes.add(OutboxStatuses.of(sample, oldest));
@@ -144,7 +146,7 @@ public final class ServerBuilder {
             Duration.ZERO,
             null,
             WaitingRows.NONE,
-            new RelayStatus.Parked(1, "0193a5c4-7e21-7b3a-9c55-3f1d2a6b8e40", "size"),
+            new RelayStatus.Parked(1, "0193a5c4-7e21-7b3a-9c55-3f1d2a6b8e40", "size", false),
             new RelayStatus.Errors(3, "RecordTooLargeException", Duration.ofMinutes(9)),
             0,
             null,
@@ -159,7 +161,8 @@ public final class ServerBuilder {
             Reading.unknown(Reason.NOT_APPLICABLE, ""),
             Reading.known(new OutboxStatistics(900, 0, 900, 0)),
             Reading.known(new WaitingRows(1, age)),
-            status);
+            status,
+            null);
     OutboxRules rules =
         new OutboxRules(sample, age, List.of(), Thresholds.DEFAULTS, null, Commands.UNKNOWN);
     outboxes.add(new OutboxStatus(sample, age, rules.summary(), rules.diagnoses()));
@@ -209,8 +212,9 @@ public final class ServerBuilder {
   private ServerSample sample() {
     return new ServerSample(
         lookedAt,
-        180_004,
-        new ServerPosition(standby, new Lsn(SlotBuilder.HEAD), new Lsn(SlotBuilder.HEAD)),
+        new ServerSample.Postgres(
+            180_004,
+            new ServerPosition(standby, new Lsn(SlotBuilder.HEAD), new Lsn(SlotBuilder.HEAD))),
         slots.stream().filter(SlotBuilder::isPresent).map(SlotBuilder::sample).toList(),
         around(),
         outboxes.stream().map(OutboxStatus::sample).toList(),
@@ -224,7 +228,7 @@ public final class ServerBuilder {
     return new Surroundings(
         Reading.known(new ServerIdentity(identifier, 3, Instant.parse("2026-11-01T06:30:00Z"))),
         Reading.known(new Settings(Map.of())),
-        Reading.known(new Checkpoint(Duration.ofMinutes(2), new Lsn(0))),
+        Reading.known(new Checkpoint(Duration.ofMinutes(2))),
         plainRole
             ? Reading.unknown(Reason.MISSING_PRIVILEGE, "grant pg_read_all_stats")
             : writers(),
@@ -233,7 +237,9 @@ public final class ServerBuilder {
         Reading.known(new Archiver(100, 0, Duration.ofMinutes(1), null, null)),
         plainRole
             ? Reading.unknown(Reason.MISSING_PRIVILEGE, "grant pg_monitor")
-            : Reading.known(new WalDirectory(320, 5 * SlotBuilder.GIB)));
+            : Reading.known(new WalDirectory(320, 5 * SlotBuilder.GIB)),
+        Reading.unknown(Reason.NOT_APPLICABLE, "not read"),
+        Reading.unknown(Reason.NOT_APPLICABLE, "not read"));
   }
 
   private static Reading<OpenTransactions> writers() {

@@ -198,7 +198,7 @@ public final class SlotBuilder {
             null,
             null),
         new SlotSample.Wal(walStatus, safeBytes, invalidation, false),
-        new SlotSample.Flags(false, null, true, false),
+        new SlotSample.Flags(false, true, false),
         sender());
   }
 
@@ -220,7 +220,7 @@ public final class SlotBuilder {
   }
 
   SlotStatistics statistics() {
-    return new SlotStatistics(0, 5 * MIB, 0, 1_000, 0, null);
+    return new SlotStatistics(5 * MIB, 0, 1_000, null);
   }
 
   boolean isPresent() {

@@ -88,6 +88,7 @@ final class Polls {
             oldest == null
                 ? Reading.unknown(Reason.TIMED_OUT, "55P03")
                 : Reading.known(new WaitingRows(1, oldest)),
+            null,
             null);
     outboxes = List.of(OutboxStatuses.of(sample, oldest));
     return this;

@@ -30,8 +30,8 @@ import org.outboxconnect.diagnosis.internal.status.ServerOutbox;
 import org.outboxconnect.monitor.Sql;
 import org.outboxconnect.monitor.WatchedServer;
 import org.outboxconnect.monitor.internal.config.MonitorConfig;
+import org.outboxconnect.monitor.internal.config.Selections;
 import org.outboxconnect.monitor.internal.config.ServerConfig;
-import org.outboxconnect.monitor.internal.config.SlotSelection;
 import org.outboxconnect.monitor.internal.run.Monitor;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.process.Wait;
@@ -441,7 +441,7 @@ class DiscoveryIT {
         new ServerConfig(
             "db",
             DATABASE.access(),
-            SlotSelection.ALL,
+            Selections.ALL,
             List.of(),
             Limits.UNKNOWN,
             Duration.ofMinutes(1),

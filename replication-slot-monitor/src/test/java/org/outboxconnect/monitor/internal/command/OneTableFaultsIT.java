@@ -31,8 +31,8 @@ import org.outboxconnect.diagnosis.internal.watch.ServerAccess;
 import org.outboxconnect.monitor.Sql;
 import org.outboxconnect.monitor.WatchedServer;
 import org.outboxconnect.monitor.internal.config.MonitorConfig;
+import org.outboxconnect.monitor.internal.config.Selections;
 import org.outboxconnect.monitor.internal.config.ServerConfig;
-import org.outboxconnect.monitor.internal.config.SlotSelection;
 import org.outboxconnect.monitor.internal.run.Monitor;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
@@ -242,8 +242,7 @@ class OneTableFaultsIT {
   /** The first poll of a new monitor, which has no history. */
   private MonitorStatus poll() {
     ServerConfig watched =
-        new ServerConfig(
-            "db", access(), SlotSelection.ALL, List.of(), Limits.UNKNOWN, GENEROUS, null);
+        new ServerConfig("db", access(), Selections.ALL, List.of(), Limits.UNKNOWN, GENEROUS, null);
     MonitorConfig config =
         new MonitorConfig(
             new MonitorConfig.Listen("127.0.0.1", 0),

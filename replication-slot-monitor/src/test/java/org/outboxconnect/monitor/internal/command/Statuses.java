@@ -75,6 +75,7 @@ final class Statuses {
             oldest == null
                 ? Reading.unknown(Reading.Reason.MISSING_PRIVILEGE, "outbox_monitor")
                 : Reading.known(new WaitingRows(1, oldest)),
+            null,
             null);
     OutboxStatus outbox = OutboxStatuses.of(sample, oldest);
     org.outboxconnect.diagnosis.internal.status.Look look =

@@ -39,7 +39,7 @@ class ConfigLoaderTest {
     assertThat(config.connectClusters()).isEmpty();
     assertThat(config.webhooks()).isEmpty();
     ServerConfig server = config.servers().get(0);
-    assertThat(server.slots()).isEqualTo(SlotSelection.ALL);
+    assertThat(server.slots()).isEqualTo(Selections.ALL);
     assertThat(server.limits()).isEqualTo(Limits.UNKNOWN);
     assertThat(server.walDirectoryInterval()).isEqualTo(Duration.ofMinutes(1));
     assertThat(server.canary()).isNull();
@@ -211,7 +211,7 @@ class ConfigLoaderTest {
     String text = Yaml.SERVER + "    outboxes:\n    slots:\nthresholds:\n  # a: b\nwebhooks:\n";
 
     assertThat(Yaml.load(folder, text).thresholds()).isEqualTo(Thresholds.DEFAULTS);
-    assertThat(Yaml.load(folder, text).servers().get(0).slots()).isEqualTo(SlotSelection.ALL);
+    assertThat(Yaml.load(folder, text).servers().get(0).slots()).isEqualTo(Selections.ALL);
   }
 
   @Test

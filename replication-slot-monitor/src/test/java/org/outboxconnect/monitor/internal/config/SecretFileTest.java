@@ -73,7 +73,8 @@ class SecretFileTest {
 
     assertThat(ConfigLoader.load(file, Map.of())).isNotNull();
     ConfigException refused =
-        catchThrowableOfType(ConfigException.class, () -> ConfigLoader.check(file, Map.of()));
+        catchThrowableOfType(
+            ConfigException.class, () -> ConfigLoader.load(file, Map.of(), Arguments.NONE, true));
     assertThat(refused.problems())
         .extracting(ConfigProblem::path)
         .containsExactly("servers[0].password-file", "webhooks[0].url-file");
@@ -86,7 +87,8 @@ class SecretFileTest {
     Map<String, String> variables = Map.of("OUTBOX_MONITOR_SERVERS_0_PASSWORD_FILE", "");
 
     ConfigException refused =
-        catchThrowableOfType(ConfigException.class, () -> ConfigLoader.check(file, variables));
+        catchThrowableOfType(
+            ConfigException.class, () -> ConfigLoader.load(file, variables, Arguments.NONE, true));
     assertThat(refused.problems())
         .singleElement()
         .returns("a path", ConfigProblem::expected)
@@ -99,7 +101,8 @@ class SecretFileTest {
     for (String wrong : java.util.List.of("\"\"", "/no/such/file")) {
       Path file = Yaml.file(folder, Yaml.SERVER + canary.formatted(wrong));
       ConfigException refused =
-          catchThrowableOfType(ConfigException.class, () -> ConfigLoader.check(file, Map.of()));
+          catchThrowableOfType(
+              ConfigException.class, () -> ConfigLoader.load(file, Map.of(), Arguments.NONE, true));
       assertThat(refused.problems()).as(wrong).hasSize(1);
     }
   }

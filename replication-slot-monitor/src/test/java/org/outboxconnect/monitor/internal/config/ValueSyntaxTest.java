@@ -9,6 +9,7 @@ import net.jqwik.api.constraints.LongRange;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.contract.internal.DurationText;
 
 class ValueSyntaxTest {
 
@@ -24,13 +25,13 @@ class ValueSyntaxTest {
     "999999999d, PT23999999976H"
   })
   void should_read_a_duration(String text, Duration expected) {
-    assertThat(Durations.parse(text)).isEqualTo(expected);
+    assertThat(DurationText.parse(text).orElse(null)).isEqualTo(expected);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", "5", "5 s", "s", "1.5h", "30m1h", "5M", "9999999999d", "P1Y", "∞"})
   void should_refuse_what_is_no_duration(String text) {
-    assertThat(Durations.parse(text)).isNull();
+    assertThat(DurationText.parse(text).orElse(null)).isNull();
   }
 
   @ParameterizedTest
@@ -87,6 +88,6 @@ class ValueSyntaxTest {
   void should_read_what_it_writes(@ForAll @LongRange(min = 1, max = 1L << 50) long number) {
     Duration time = Duration.ofMillis(number % 1_000_000_000);
 
-    assertThat(Durations.parse(Durations.text(time))).isEqualTo(time);
+    assertThat(DurationText.parse(Durations.text(time)).orElse(null)).isEqualTo(time);
   }
 }

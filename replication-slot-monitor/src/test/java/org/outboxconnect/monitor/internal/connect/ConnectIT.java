@@ -124,7 +124,7 @@ class ConnectIT {
   }
 
   private static ConnectSample read(ConnectorProbe probe) {
-    Reading<ConnectSample> reading = probe.read("outbox");
+    Reading<ConnectSample> reading = probe.read("outbox", true);
     return reading.value().orElseThrow(() -> new AssertionError("No sample: " + reading));
   }
 
@@ -172,7 +172,7 @@ class ConnectIT {
 
   @Test
   void should_say_that_there_is_no_connector_of_this_name() {
-    assertThat(probe().read("nobody").toString()).contains("FAILED", "HTTP 404");
+    assertThat(probe().read("nobody", true).toString()).contains("FAILED", "HTTP 404");
   }
 
   @Test

@@ -89,7 +89,7 @@ class ConnectorProbeTest {
   void should_show_a_task_on_a_worker_whose_name_is_no_address(String name) {
     status("RUNNING", name);
     ConnectorProbe probe = new ConnectorProbe(rest());
-    assertThat(probe.read("outbox").value().map(ConnectSample::tasks))
+    assertThat(probe.read("outbox", true).value().map(ConnectSample::tasks))
         .contains(List.of(new Task(0, "RUNNING", name)));
   }
 
@@ -110,7 +110,7 @@ class ConnectorProbeTest {
   @Test
   void should_say_so_when_the_answer_is_no_json_and_not_repeat_it() {
     worker.answer("/connectors/outbox/status", 200, "<html>secret</html>");
-    Reading<ConnectSample> reading = new ConnectorProbe(rest()).read("outbox");
+    Reading<ConnectSample> reading = new ConnectorProbe(rest()).read("outbox", true);
     assertThat(reading.toString()).contains("FAILED", "[Hint:").doesNotContain("secret");
   }
 
@@ -196,7 +196,7 @@ class ConnectorProbeTest {
   }
 
   private static ConnectSample sample(ConnectorProbe probe) {
-    return probe.read("outbox").value().orElseThrow();
+    return probe.read("outbox", true).value().orElseThrow();
   }
 
   private static Task task(ConnectorProbe probe) {

@@ -30,7 +30,7 @@ class ManualTest {
   private static final Pattern LOCAL_LINK = Pattern.compile("<a [^>]*href=\"([^\":]+)\"");
   private static final HttpClient CLIENT = HttpClient.newHttpClient();
   private static final MonitorServer SERVER =
-      MonitorServer.start(
+      Servers.start(
           new MonitorConfig.Listen("127.0.0.1", 0),
           Statuses::eventful,
           () -> true,

@@ -37,7 +37,7 @@ class MonitorServerTest {
   private boolean alive = true;
   private Instant now = NOW;
   private final MonitorServer server =
-      MonitorServer.start(ANY_PORT, () -> status, () -> alive, registry, () -> now);
+      Servers.start(ANY_PORT, () -> status, () -> alive, registry, () -> now);
 
   @AfterEach
   void close() {
@@ -215,8 +215,7 @@ class MonitorServerTest {
     PrometheusRegistry untouched = new PrometheusRegistry();
     MonitorConfig.Listen taken = new MonitorConfig.Listen("127.0.0.1", server.port());
 
-    assertThatThrownBy(
-            () -> MonitorServer.start(taken, () -> status, () -> true, untouched, () -> now))
+    assertThatThrownBy(() -> Servers.start(taken, () -> status, () -> true, untouched, () -> now))
         .isInstanceOf(ListenException.class)
         .hasMessageContainingAll("[127.0.0.1:" + server.port() + "]", "[Hint: ");
     assertThat(untouched.scrape().size()).isZero();
@@ -226,7 +225,7 @@ class MonitorServerTest {
   void should_say_where_when_the_host_has_no_address() {
     assertThatThrownBy(
             () ->
-                MonitorServer.start(
+                Servers.start(
                     new MonitorConfig.Listen("no-such-host.invalid", 0),
                     () -> status,
                     () -> true,

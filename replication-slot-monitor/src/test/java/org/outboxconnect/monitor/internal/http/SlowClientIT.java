@@ -42,7 +42,7 @@ class SlowClientIT {
     public static void main(String[] arguments) throws IOException {
       MonitorConfig.Listen listen = new MonitorConfig.Listen("127.0.0.1", 0);
       try (MonitorServer server =
-          MonitorServer.start(
+          Servers.start(
               listen, Statuses::calm, () -> true, new PrometheusRegistry(), Clock.systemUTC())) {
         System.out.println(server.port());
         while (System.in.read() >= 0) {

@@ -132,12 +132,12 @@ class StatusJsonTest {
     StringWriter out = new StringWriter();
     try (JsonGenerator json = new JsonFactory().createGenerator(out)) {
       json.writeStartObject();
-      json.writeFieldName("alert");
-      StatusJson.writeSlot(json, Statuses.of(aServer("db").with(aSlot("outbox"))).slots().get(0));
+      StatusJson.writeSubjects(
+          json, Statuses.of(aServer("db").with(aSlot("outbox"))).slots().get(0), null);
       json.writeEndObject();
     }
 
-    JsonNode alert = new ObjectMapper().readTree(out.toString()).at("/alert");
+    JsonNode alert = new ObjectMapper().readTree(out.toString()).at("/slot");
     assertThat(alert.at("/slot").textValue()).isEqualTo("outbox");
     assertThat(alert.has("trend")).isFalse();
   }

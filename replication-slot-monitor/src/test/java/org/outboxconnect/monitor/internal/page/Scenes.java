@@ -63,7 +63,7 @@ final class Scenes {
         delay,
         delay,
         new WaitingRows(count, Duration.ZERO),
-        new RelayStatus.Parked(0, "", ""),
+        new RelayStatus.Parked(0, "", "", false),
         errors,
         2 * count,
         null,
@@ -81,7 +81,7 @@ final class Scenes {
             .build()
             .look();
     OutboxWatch watch = new OutboxWatch("public", "outbox", OutboxMode.CDC, SLOT, "outbox");
-    OutboxSample outbox = new OutboxSample(watch, absent(), absent(), absent(), row);
+    OutboxSample outbox = new OutboxSample(watch, absent(), absent(), absent(), row, null);
     OutboxRules rules =
         new OutboxRules(
             outbox, row.maxEventAge(), plain.slots(), Thresholds.DEFAULTS, null, Commands.UNKNOWN);
@@ -90,8 +90,7 @@ final class Scenes {
         new Look(
             new ServerSample(
                 old.takenAt(),
-                old.version(),
-                old.position(),
+                old.postgres(),
                 old.slots(),
                 old.around(),
                 List.of(outbox),

@@ -20,6 +20,7 @@ import org.outboxconnect.diagnosis.internal.status.MonitorStatus;
 import org.outboxconnect.diagnosis.internal.status.Statuses;
 import org.outboxconnect.monitor.internal.config.MonitorConfig;
 import org.outboxconnect.monitor.internal.http.MonitorServer;
+import org.outboxconnect.monitor.internal.http.Servers;
 import org.outboxconnect.testing.RequiredTool;
 
 /** The status page in a real browser that runs no script; pictures lie in target/screenshots. */
@@ -39,7 +40,7 @@ class StatusPageIT {
 
   private MonitorStatus status = Statuses.eventful();
   private final MonitorServer server =
-      MonitorServer.start(
+      Servers.start(
           new MonitorConfig.Listen("127.0.0.1", 0),
           () -> status,
           () -> true,

@@ -25,8 +25,8 @@ import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.diagnosis.internal.watch.ServerAccess;
 import org.outboxconnect.monitor.internal.config.ConnectClusterConfig;
 import org.outboxconnect.monitor.internal.config.MonitorConfig;
+import org.outboxconnect.monitor.internal.config.Selections;
 import org.outboxconnect.monitor.internal.config.ServerConfig;
-import org.outboxconnect.monitor.internal.config.SlotSelection;
 import org.outboxconnect.stack.process.Wait;
 
 /** A poll that outlives the patience of the monitor that is being closed. */
@@ -76,7 +76,7 @@ class MonitorCloseIT {
             new ServerConfig(
                 "silent",
                 new ServerAccess("jdbc:postgresql://127.0.0.1:%d/x".formatted(port), "x", () -> ""),
-                SlotSelection.ALL,
+                Selections.ALL,
                 List.of(),
                 Limits.UNKNOWN,
                 Duration.ofSeconds(60),

@@ -41,7 +41,7 @@ import org.outboxconnect.diagnosis.internal.status.ServerStatus;
 import org.outboxconnect.diagnosis.internal.watch.Expectations;
 import org.outboxconnect.monitor.Look;
 import org.outboxconnect.monitor.Scene;
-import org.outboxconnect.monitor.internal.config.SlotSelection;
+import org.outboxconnect.monitor.internal.config.Selections;
 
 /** The findings of a one-table setup, from samples that are 15 seconds apart. */
 class OneTableTest {
@@ -52,7 +52,7 @@ class OneTableTest {
   private final Look look = new Look();
   private final SampleProcessor processor =
       new SampleProcessor(
-          SlotSelection.ALL::selects,
+          Selections.ALL::selects,
           new Assessor(
               new Expectations(Set.of()), Limits.UNKNOWN, Thresholds.DEFAULTS, Commands.UNKNOWN),
           new ServerHistory());

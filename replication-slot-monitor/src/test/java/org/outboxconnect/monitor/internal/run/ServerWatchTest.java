@@ -25,6 +25,7 @@ import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.monitor.Look;
 import org.outboxconnect.monitor.Scene;
 import org.outboxconnect.monitor.TestClock;
+import org.outboxconnect.monitor.internal.config.Selections;
 import org.outboxconnect.monitor.internal.config.SlotSelection;
 import org.outboxconnect.monitor.internal.connect.ConnectClusters;
 
@@ -73,7 +74,7 @@ class ServerWatchTest {
 
   @Test
   void should_keep_the_last_look_beside_the_failure_and_recover() {
-    ServerWatch watch = watch(SlotSelection.ALL, EXPECTED);
+    ServerWatch watch = watch(Selections.ALL, EXPECTED);
     assertThat(watch.status()).isEqualTo(ServerStatus.starting("db"));
     ServerStatus up = see(watch);
     assertThat(up.isUp()).isTrue();
@@ -92,7 +93,7 @@ class ServerWatchTest {
 
   @Test
   void should_be_stale_when_three_intervals_have_passed_without_a_look() {
-    ServerWatch watch = watch(SlotSelection.ALL, EXPECTED);
+    ServerWatch watch = watch(Selections.ALL, EXPECTED);
     assertThat(watch.status().isStale(clock.instant(), Scene.STEP)).isTrue();
     see(watch);
     for (int failed = 0; failed < 3; failed++) {
@@ -103,7 +104,7 @@ class ServerWatchTest {
 
   @Test
   void should_tell_a_failure_of_its_own_and_let_the_loop_see_it() {
-    ServerWatch watch = watch(SlotSelection.ALL, EXPECTED);
+    ServerWatch watch = watch(Selections.ALL, EXPECTED);
     see(watch);
     answer = null; // what no poller does
     assertThatThrownBy(watch::look).hasMessage("planted");
@@ -132,7 +133,7 @@ class ServerWatchTest {
 
   @Test
   void should_count_the_wal_written_but_not_across_another_server() {
-    ServerWatch watch = watch(SlotSelection.ALL, EXPECTED);
+    ServerWatch watch = watch(Selections.ALL, EXPECTED);
     assertThat(see(watch).look().writtenBytes()).isZero();
     look.write(3 * MB);
     assertThat(see(watch).look().writtenBytes()).isEqualTo(3 * MB);
@@ -145,7 +146,7 @@ class ServerWatchTest {
 
   @Test
   void should_tell_how_long_events_wait_as_the_rules_do() {
-    ServerWatch watch = watch(SlotSelection.ALL, EXPECTED);
+    ServerWatch watch = watch(Selections.ALL, EXPECTED);
     assertThat(oldest(see(watch))).isZero();
     for (int look4 = 0; look4 < 8; look4++) { // nothing is confirmed while rows come in
       look.write(MB).decode().reply();
@@ -163,7 +164,7 @@ class ServerWatchTest {
 
   @Test
   void should_tell_of_a_failover_and_keep_twenty_events_at_most() {
-    ServerWatch watch = watch(SlotSelection.ALL, EXPECTED);
+    ServerWatch watch = watch(Selections.ALL, EXPECTED);
     see(watch);
     look.standby = true;
     assertThat(see(watch).events())
@@ -184,7 +185,7 @@ class ServerWatchTest {
 
   @Test
   void should_not_alarm_of_a_missing_slot_until_two_minutes_after_a_failover() {
-    ServerWatch watch = watch(SlotSelection.ALL, EXPECTED);
+    ServerWatch watch = watch(Selections.ALL, EXPECTED);
     see(watch);
     look.timeline = 2;
     look.present = false;

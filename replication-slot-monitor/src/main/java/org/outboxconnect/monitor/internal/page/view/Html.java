@@ -1,19 +1,16 @@
 package org.outboxconnect.monitor.internal.page.view;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Objects.requireNonNull;
 
 import gg.jte.html.HtmlInterceptor;
 import gg.jte.html.HtmlTemplateOutput;
 import gg.jte.html.OwaspHtmlTemplateOutput;
 import gg.jte.output.StringOutput;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.regex.Pattern;
+import org.outboxconnect.contract.internal.Resources;
 
 /** Renders templates with HTML escaping, and holds the style sheet that all pages share. */
 public final class Html {
@@ -59,11 +56,7 @@ public final class Html {
   }
 
   static String read(String resource) {
-    try (InputStream in = Html.class.getResourceAsStream(RESOURCES + resource)) {
-      return new String(requireNonNull(in, resource).readAllBytes(), UTF_8);
-    } catch (IOException unreadable) {
-      throw new UncheckedIOException(unreadable);
-    }
+    return Resources.text(Html.class, RESOURCES + resource);
   }
 
   private static String sha256(String text) {

@@ -36,7 +36,8 @@ public final class StoreStatus {
         new RelayStatus.Parked(
             status.parked(),
             parked == null ? "" : parked.id(),
-            parked == null ? "" : parked.reason()),
+            parked == null ? "" : parked.reason(),
+            false),
         new RelayStatus.Errors(status.publishErrors(), status.lastError(), status.lastErrorAge()),
         relay.quarantined(),
         null,

@@ -1,7 +1,5 @@
 package org.outboxconnect.diagnosis.internal.forecast;
 
-import java.util.Locale;
-
 /** A limit that eventually invalidates or removes a slot, or stops its server. */
 public enum Limit {
   /** {@code max_slot_wal_keep_size}: the slot is invalidated. */
@@ -11,10 +9,5 @@ public enum Limit {
   /** {@code idle_replication_slot_timeout}: the slot is invalidated at the next checkpoint. */
   IDLE_TIMEOUT,
   /** A cloud provider's policy that drops inactive slots. */
-  PROVIDER_RULE;
-
-  /** The constant's name in lower case, for output. */
-  public String label() {
-    return name().toLowerCase(Locale.ROOT);
-  }
+  PROVIDER_RULE
 }

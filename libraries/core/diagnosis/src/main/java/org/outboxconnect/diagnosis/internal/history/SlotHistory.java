@@ -199,11 +199,6 @@ public final class SlotHistory {
     return offset.lastBeyondWal().map(then -> Duration.between(then, lastLook));
   }
 
-  /** How long the slot's WAL has been removable by the next checkpoint; zero while it is safe. */
-  public Duration unreserved() {
-    return marks.unreserved.ageIf(true, lastLook);
-  }
-
   /** How long the slot has been ahead of Connect's stored offset; zero if it is not, or unknown. */
   public Duration aheadOfConnect() {
     return marks.ahead.ageIf(true, lastLook);

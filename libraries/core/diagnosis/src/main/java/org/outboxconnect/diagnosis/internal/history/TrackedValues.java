@@ -10,7 +10,6 @@ import org.outboxconnect.diagnosis.internal.sample.OutboxStatistics;
 import org.outboxconnect.diagnosis.internal.sample.ServerSample;
 import org.outboxconnect.diagnosis.internal.sample.SlotSample;
 import org.outboxconnect.diagnosis.internal.sample.WalSender;
-import org.outboxconnect.diagnosis.internal.sample.WalStatus;
 
 /**
  * A slot's values at the monitor's last poll, each with the time of its last change. The
@@ -44,9 +43,6 @@ final class TrackedValues {
 
   /** The time of the consumer's last status update, by the consumer's clock. */
   final LastChange<Instant> reply = new LastChange<>();
-
-  /** Whether the next checkpoint may remove the slot's WAL. */
-  final LastChange<Boolean> unreserved = new LastChange<>();
 
   /** Whether the slot's confirmed LSN was ahead of the offset that Kafka Connect has stored. */
   final LastChange<Boolean> ahead = new LastChange<>();
@@ -104,7 +100,6 @@ final class TrackedValues {
     active.see(slot.use().active(), now);
     pid.see(slot.use().pid(), now);
     reply.see(slot.sender().value().map(WalSender::replyTime).orElse(null), now);
-    unreserved.see(slot.wal().status() == WalStatus.UNRESERVED, now);
     ahead.see(committed != null && position != null && position.compareTo(committed) > 0, now);
     outstanding.see(behind != null && behind > ServerHistory.RESIDUE_BYTES ? position : null, now);
     unused.see(connector != null && connector.isSaidToRun() && !slot.use().active(), now);

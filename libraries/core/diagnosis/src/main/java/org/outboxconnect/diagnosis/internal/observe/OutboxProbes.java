@@ -92,7 +92,8 @@ record OutboxProbes(
               behindSlot(outbox, Optional.ofNullable(status).map(RelayStatus::relayDelay));
           case ONE_TABLE -> stayed.read(session, table);
         },
-        status);
+        status,
+        null);
   }
 
   private Reading<WaitingRows> behindSlot(OutboxWatch outbox, Optional<Duration> reported) {

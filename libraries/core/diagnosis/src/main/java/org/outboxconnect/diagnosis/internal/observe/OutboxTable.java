@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.postgresql.GapNotes;
 import org.outboxconnect.diagnosis.internal.sample.OutboxStatistics;
 import org.outboxconnect.diagnosis.internal.sample.Publication;
@@ -107,7 +108,9 @@ record OutboxTable(String schema, String table) {
    */
   Publication publication(Session session, String name) throws SQLException {
     List<Publication> found = publications(session, " WHERE p.pubname = ?", schema, table, name);
-    return found.isEmpty() ? new Publication(name, false, false, false) : found.get(0);
+    return found.isEmpty()
+        ? new Publication(name, false, false, false, GapNotes.NONE)
+        : found.get(0);
   }
 
   /** Reads what each publication of the database publishes of this table. */
@@ -182,10 +185,6 @@ record OutboxTable(String schema, String table) {
   }
 
   String quotedName() {
-    return quoted(schema) + "." + quoted(table);
-  }
-
-  private static String quoted(String identifier) {
-    return '"' + identifier.replace("\"", "\"\"") + '"';
+    return Queries.identifier(schema) + "." + Queries.identifier(table);
   }
 }

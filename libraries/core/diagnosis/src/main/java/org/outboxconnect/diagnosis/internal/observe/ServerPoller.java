@@ -219,8 +219,7 @@ public final class ServerPoller implements AutoCloseable {
     return Reading.known(
         new ServerSample(
             now,
-            current.version(),
-            found.position(),
+            new ServerSample.Postgres(current.version(), found.position()),
             found.slots(),
             around,
             samples,

@@ -105,12 +105,8 @@ final class ServerProbes {
 
   static Checkpoint checkpoint(Session session) throws SQLException {
     return session.one(
-        """
-      SELECT extract(epoch FROM clock_timestamp() - checkpoint_time) AS age,
-             redo_lsn - '0/0'::pg_lsn AS redo
-      FROM pg_catalog.pg_control_checkpoint()
-      """,
-        row -> new Checkpoint(row.age("age"), row.lsn("redo")));
+        "SELECT extract(epoch FROM clock_timestamp() - checkpoint_time) AS age FROM pg_catalog.pg_control_checkpoint()",
+        row -> new Checkpoint(row.age("age")));
   }
 
   /**
@@ -177,7 +173,7 @@ final class ServerProbes {
     return byName(
         session,
         """
-      SELECT slot_name, spill_txns, spill_bytes, stream_bytes, total_txns, total_bytes,
+      SELECT slot_name, spill_bytes, stream_bytes, total_txns,
              (extract(epoch FROM stats_reset) * 1000000)::int8 AS reset_micros
       FROM pg_catalog.pg_stat_replication_slots
       """,
@@ -185,11 +181,9 @@ final class ServerProbes {
             Map.entry(
                 row.text("slot_name"),
                 new SlotStatistics(
-                    row.number("spill_txns"),
                     row.number("spill_bytes"),
                     row.number("stream_bytes"),
                     row.number("total_txns"),
-                    row.number("total_bytes"),
                     row.instantOrNull("reset_micros"))));
   }
 

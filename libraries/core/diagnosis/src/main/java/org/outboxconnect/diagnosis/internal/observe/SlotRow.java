@@ -64,10 +64,7 @@ final class SlotRow {
 
   private static Flags flags(Row row) throws SQLException {
     return new Flags(
-        row.flagOrNull("two_phase"),
-        row.lsnOrNull("two_phase_at"),
-        row.flagOrNull("failover"),
-        row.flagOrNull("synced"));
+        row.flagOrNull("two_phase"), row.flagOrNull("failover"), row.flagOrNull("synced"));
   }
 
   private static Reading<WalSender> sender(Row row) throws SQLException {

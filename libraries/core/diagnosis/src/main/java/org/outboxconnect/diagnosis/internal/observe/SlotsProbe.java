@@ -31,8 +31,6 @@ final class SlotsProbe implements Probe<PositionedSlots> {
   private static final List<GatedColumn> COLUMNS =
       List.of(
           new GatedColumn("two_phase", "bool", Map.of(140000, "sl.two_phase")),
-          new GatedColumn(
-              "two_phase_at", "numeric", Map.of(180000, "sl.two_phase_at - '0/0'::pg_lsn")),
           // Read this column only on PostgreSQL 17 and later. PostgreSQL 16 has the column too, but
           // sets it after any invalidation, not only after a recovery conflict.
           new GatedColumn("conflicting", "bool", Map.of(170000, "sl.conflicting")),

@@ -36,14 +36,16 @@ final class SqlState {
    * value and states the reason.
    */
   static <T> Reading<T> reading(SQLException failure) {
-    boolean late = TIMEOUTS.contains(of(failure)) || Causes.isTimeout(failure);
+    boolean late = TIMEOUTS.contains(of(failure)) || DriverFailures.isTimeout(failure);
     return Reading.unknown(late ? Reason.TIMED_OUT : Reason.FAILED, describe(failure));
   }
 
   private static String describe(SQLException failure) {
     return "%s: %s%s"
         .formatted(
-            of(failure), withoutUrl(String.valueOf(failure.getMessage())), Causes.suffix(failure));
+            of(failure),
+            withoutUrl(String.valueOf(failure.getMessage())),
+            DriverFailures.suffix(failure));
   }
 
   /**

@@ -57,7 +57,8 @@ final class StoreProbe implements AutoCloseable {
               null);
       Surroundings around =
           new Surroundings(
-              absent(), absent(), absent(), absent(), absent(), absent(), absent(), absent());
+              absent(), absent(), absent(), absent(), absent(), absent(), absent(), absent(),
+              absent(), absent());
       return Reading.known(
           new ServerSample(now, null, List.of(), around, outboxes, Map.of(), discovery));
     } catch (StoreAdminException | UncheckedIOException failure) {
@@ -103,7 +104,8 @@ final class StoreProbe implements AutoCloseable {
         absent(),
         Reading.known(
             new WaitingRows(Math.min(status.waiting(), WaitingRows.LIMIT), status.oldestAge())),
-        StoreStatus.of(table, status));
+        StoreStatus.of(table, status),
+        null);
   }
 
   private Reading<List<DeadLetters>> deadLetters(InboxAdmin inbox) {

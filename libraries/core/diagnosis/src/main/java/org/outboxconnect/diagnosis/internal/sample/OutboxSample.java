@@ -32,16 +32,6 @@ public record OutboxSample(
     @Nullable RelayStatus status,
     @Nullable PossibleGap gap) {
 
-  /** An outbox without a possible gap of the one-table setup. */
-  public OutboxSample(
-      OutboxWatch watch,
-      Reading<Publication> publication,
-      Reading<OutboxStatistics> statistics,
-      Reading<WaitingRows> waiting,
-      @Nullable RelayStatus status) {
-    this(watch, publication, statistics, waiting, status, null);
-  }
-
   /** Returns a copy with the given possible gap. */
   public OutboxSample withGap(@Nullable PossibleGap found) {
     return new OutboxSample(watch, publication, statistics, waiting, status, found);

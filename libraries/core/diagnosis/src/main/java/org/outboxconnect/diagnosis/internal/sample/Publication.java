@@ -12,10 +12,4 @@ import org.outboxconnect.contract.internal.postgresql.GapNotes;
  * @param notes what the scripts of the one-table setup have noted in its comment
  */
 public record Publication(
-    String name, boolean exists, boolean inserts, boolean hasTable, GapNotes notes) {
-
-  /** Creates a publication without a comment. */
-  public Publication(String name, boolean exists, boolean inserts, boolean hasTable) {
-    this(name, exists, inserts, hasTable, GapNotes.NONE);
-  }
-}
+    String name, boolean exists, boolean inserts, boolean hasTable, GapNotes notes) {}

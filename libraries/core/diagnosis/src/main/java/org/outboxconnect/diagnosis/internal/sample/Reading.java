@@ -71,12 +71,6 @@ public sealed interface Reading<T> {
           detail,
           reason == Reason.TIMED_OUT || detail.matches("(?s)(08|28|3D|53|57)\\w{3}: .*"));
     }
-
-    /** Refuses nulls. */
-    public Unknown {
-      requireNonNull(reason, "reason");
-      requireNonNull(detail, "detail");
-    }
   }
 
   /** Creates a reading with a value. */

@@ -70,13 +70,7 @@ public record RelayStatus(
    * @param reason why the oldest event is parked
    * @param estimated whether the count is an estimate
    */
-  public record Parked(long count, String oldestId, String reason, boolean estimated) {
-
-    /** Creates parked events with an exact count. */
-    public Parked(long count, String oldestId, String reason) {
-      this(count, oldestId, reason, false);
-    }
-  }
+  public record Parked(long count, String oldestId, String reason, boolean estimated) {}
 
   /**
    * Publish errors.

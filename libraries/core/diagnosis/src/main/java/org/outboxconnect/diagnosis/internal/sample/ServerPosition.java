@@ -1,7 +1,5 @@
 package org.outboxconnect.diagnosis.internal.sample;
 
-import static java.util.Objects.requireNonNull;
-
 /**
  * A server's position in its WAL.
  *
@@ -10,11 +8,4 @@ import static java.util.Objects.requireNonNull;
  * @param decodable the LSN up to which decoding is possible; it excludes WAL that a standby has
  *     received but not replayed
  */
-public record ServerPosition(boolean standby, Lsn head, Lsn decodable) {
-
-  /** Refuses nulls. */
-  public ServerPosition {
-    requireNonNull(head, "head");
-    requireNonNull(decodable, "decodable");
-  }
-}
+public record ServerPosition(boolean standby, Lsn head, Lsn decodable) {}

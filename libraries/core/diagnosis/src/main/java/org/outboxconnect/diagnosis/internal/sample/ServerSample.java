@@ -43,32 +43,9 @@ public record ServerSample(
 
   /** Copies the collections. */
   public ServerSample {
-    requireNonNull(takenAt, "takenAt");
-
-    requireNonNull(around, "around");
     slots = List.copyOf(slots);
     outboxes = List.copyOf(outboxes);
     connectors = Map.copyOf(connectors);
-  }
-
-  /** A sample of PostgreSQL. */
-  public ServerSample(
-      Instant takenAt,
-      int version,
-      ServerPosition position,
-      List<SlotSample> slots,
-      Surroundings around,
-      List<OutboxSample> outboxes,
-      Map<String, ConnectSample> connectors,
-      Discovery discovery) {
-    this(
-        takenAt,
-        new Postgres(version, requireNonNull(position, "position")),
-        slots,
-        around,
-        outboxes,
-        connectors,
-        discovery);
   }
 
   /** Whether the server is PostgreSQL. Other databases have no version or WAL position here. */

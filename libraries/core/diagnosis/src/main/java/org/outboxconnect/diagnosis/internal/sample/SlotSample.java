@@ -1,7 +1,5 @@
 package org.outboxconnect.diagnosis.internal.sample;
 
-import static java.util.Objects.requireNonNull;
-
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -18,16 +16,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record SlotSample(
     Identity identity, Use use, Holds holds, Wal wal, Flags flags, Reading<WalSender> sender) {
-
-  /** Refuses nulls. */
-  public SlotSample {
-    requireNonNull(identity, "identity");
-    requireNonNull(use, "use");
-    requireNonNull(holds, "holds");
-    requireNonNull(wal, "wal");
-    requireNonNull(flags, "flags");
-    requireNonNull(sender, "sender");
-  }
 
   /**
    * A slot's name, type and database.
@@ -100,15 +88,11 @@ public record SlotSample(
    * The optional features of a slot. A component is null if the server's version lacks the feature.
    *
    * @param twoPhase whether it decodes prepared transactions
-   * @param twoPhaseAt the LSN from which it decodes prepared transactions
    * @param failover whether it is copied to standbys
    * @param synced whether it is a standby's copy of a slot on the primary
    */
   public record Flags(
-      @Nullable Boolean twoPhase,
-      @Nullable Lsn twoPhaseAt,
-      @Nullable Boolean failover,
-      @Nullable Boolean synced) {}
+      @Nullable Boolean twoPhase, @Nullable Boolean failover, @Nullable Boolean synced) {}
 
   /** The slot's name, which is unique on the server. */
   public String name() {

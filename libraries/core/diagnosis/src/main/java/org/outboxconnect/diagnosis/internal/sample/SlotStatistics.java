@@ -8,21 +8,14 @@ import org.jspecify.annotations.Nullable;
  * over if the slot is dropped and recreated under the same name. They also start over after a
  * server crash or a manual reset.
  *
- * @param spilledTransactions the number of transactions that PostgreSQL wrote to disk during
- *     decoding, because they were too large for memory
- * @param spilledBytes the bytes written to disk for those transactions. The number already rises
- *     while such a transaction is still open
+ * @param spilledBytes the bytes that PostgreSQL wrote to disk during decoding, for transactions
+ *     that were too large for memory. The number already rises while such a transaction is still
+ *     open
  * @param streamedBytes bytes that were streamed to the slot's reader while their transaction was
  *     still open
  * @param totalTransactions the number of transactions that were decoded and handed to the slot's
  *     output plugin
- * @param totalBytes the size of the transactions that {@code totalTransactions} counts
  * @param reset when the statistics were reset manually; null if never
  */
 public record SlotStatistics(
-    long spilledTransactions,
-    long spilledBytes,
-    long streamedBytes,
-    long totalTransactions,
-    long totalBytes,
-    @Nullable Instant reset) {}
+    long spilledBytes, long streamedBytes, long totalTransactions, @Nullable Instant reset) {}

@@ -2,6 +2,7 @@ package org.outboxconnect.diagnosis.internal.sample;
 
 import java.util.List;
 import java.util.Set;
+import org.outboxconnect.contract.internal.postgresql.GapNotes;
 import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
 
@@ -52,9 +53,10 @@ public record StandaloneTable(
             publications.stream()
                 .filter(each -> each.name().equals(publication))
                 .findFirst()
-                .orElse(new Publication(publication, false, false, false))),
+                .orElse(new Publication(publication, false, false, false, GapNotes.NONE))),
         Reading.known(statistics),
         stayed,
+        null,
         null);
   }
 }

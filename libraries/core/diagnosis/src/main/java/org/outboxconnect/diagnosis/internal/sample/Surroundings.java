@@ -31,29 +31,6 @@ public record Surroundings(
     Reading<Boolean> lacksStandbys,
     Reading<Long> copiesBytes) {
 
-  /** Creates the state of a server whose synchronous standbys and safety copies were not read. */
-  public Surroundings(
-      Reading<ServerIdentity> identity,
-      Reading<Settings> settings,
-      Reading<Checkpoint> checkpoint,
-      Reading<OpenTransactions> writers,
-      Reading<OpenTransactions> prepared,
-      Reading<Map<String, SlotStatistics>> statistics,
-      Reading<Archiver> archiver,
-      Reading<WalDirectory> walDirectory) {
-    this(
-        identity,
-        settings,
-        checkpoint,
-        writers,
-        prepared,
-        statistics,
-        archiver,
-        walDirectory,
-        Reading.unknown(Reading.Reason.NOT_APPLICABLE, "the standbys were not read"),
-        Reading.unknown(Reading.Reason.NOT_APPLICABLE, "the safety copies were not measured"));
-  }
-
   /** The server's settings; empty settings if they could not be read. */
   public Settings knownSettings() {
     return settings.value().orElseGet(() -> new Settings(Map.of()));

@@ -6,7 +6,6 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.diagnosis.internal.rules.Diagnosis;
 import org.outboxconnect.diagnosis.internal.rules.Lateness;
 import org.outboxconnect.diagnosis.internal.sample.OutboxSample;
-import org.outboxconnect.diagnosis.internal.watch.OutboxMode;
 
 /**
  * The state of one outbox.
@@ -28,13 +27,5 @@ public record OutboxStatus(
   /** Copies the list. */
   public OutboxStatus {
     diagnoses = List.copyOf(diagnoses);
-  }
-
-  /**
-   * Whether the outbox has a polling relay, and the monitor could not read the age of the outbox's
-   * waiting events.
-   */
-  public boolean isUnseen() {
-    return oldestUnpublished == null && sample.watch().mode() == OutboxMode.POLLING;
   }
 }

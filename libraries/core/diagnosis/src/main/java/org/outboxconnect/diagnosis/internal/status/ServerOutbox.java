@@ -1,6 +1,5 @@
 package org.outboxconnect.diagnosis.internal.status;
 
-import org.outboxconnect.diagnosis.internal.rules.Severity;
 import org.outboxconnect.diagnosis.internal.watch.OutboxWatch;
 
 /**
@@ -16,13 +15,5 @@ public record ServerOutbox(String server, OutboxStatus outbox, boolean stale) {
   public String name() {
     OutboxWatch watch = outbox.sample().watch();
     return "%s.%s".formatted(watch.schema(), watch.table());
-  }
-
-  /**
-   * The severity of the outbox's most severe diagnosis, such as a delay of its events. It is OK for
-   * a healthy outbox.
-   */
-  public Severity severity() {
-    return outbox.lateness().severity();
   }
 }

@@ -1,7 +1,5 @@
 package org.outboxconnect.diagnosis.internal.thread;
 
-import static java.util.Objects.requireNonNull;
-
 import java.util.concurrent.ThreadFactory;
 
 /**
@@ -16,7 +14,7 @@ public final class SmallThreads implements ThreadFactory {
 
   /** Creates a factory whose threads have this name. */
   public SmallThreads(String name) {
-    this.name = requireNonNull(name, "name");
+    this.name = name;
   }
 
   @Override

@@ -1,7 +1,5 @@
 package org.outboxconnect.diagnosis.internal.watch;
 
-import static java.util.Objects.requireNonNull;
-
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,8 +21,6 @@ public record OutboxWatch(
 
   /** Checks that a polled outbox has no slot name, and that every other outbox has a slot name. */
   public OutboxWatch {
-    requireNonNull(schema, "schema");
-    requireNonNull(table, "table");
     if ((mode == OutboxMode.POLLING) != (slot == null)) {
       throw new IllegalArgumentException(
           "Expected the name of a slot unless mode is POLLING, found mode %s and slot [%s]"

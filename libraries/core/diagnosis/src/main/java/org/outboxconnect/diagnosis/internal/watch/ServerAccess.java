@@ -1,7 +1,5 @@
 package org.outboxconnect.diagnosis.internal.watch;
 
-import static java.util.Objects.requireNonNull;
-
 import java.util.Map;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
@@ -39,8 +37,6 @@ public record ServerAccess(String url, String user, Supplier<String> password) {
    * itself.
    */
   public ServerAccess {
-    requireNonNull(user, "user");
-    requireNonNull(password, "password");
     if (!url.startsWith("jdbc:postgresql:") && !StoreUrl.isStoreUrl(url)) {
       throw new IllegalArgumentException(
           "Expected a URL that begins with jdbc:postgresql:, found a different URL of %d characters"

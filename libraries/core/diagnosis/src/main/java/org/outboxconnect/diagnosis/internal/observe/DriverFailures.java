@@ -5,21 +5,19 @@ import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
-import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
+import org.outboxconnect.contract.internal.Causes;
 
 /**
  * Inspects the chain of causes of a JDBC driver's exception. The exception's own message is not
  * enough, because it is the same for many different failures.
  */
-final class Causes {
+final class DriverFailures {
 
-  private static final int MOST = 10;
-
-  private Causes() {}
+  private DriverFailures() {}
 
   static boolean isTimeout(Throwable failure) {
-    return all(failure).anyMatch(SocketTimeoutException.class::isInstance);
+    return Causes.of(failure).anyMatch(SocketTimeoutException.class::isInstance);
   }
 
   /**
@@ -28,16 +26,12 @@ final class Causes {
    * message.
    */
   static String suffix(Throwable failure) {
-    Throwable root = all(failure).reduce(failure, (upper, lower) -> lower);
+    Throwable root = Causes.root(failure);
     if (root.equals(failure)) {
       return "";
     }
-    boolean encrypted = all(failure).anyMatch(SSLException.class::isInstance);
+    boolean encrypted = Causes.of(failure).anyMatch(SSLException.class::isInstance);
     return " (%s%s)".formatted(encrypted ? "TLS: " : "", word(root));
-  }
-
-  private static Stream<Throwable> all(Throwable failure) {
-    return Stream.iterate(failure, cause -> cause != null, Throwable::getCause).limit(MOST);
   }
 
   private static String word(Throwable cause) {
