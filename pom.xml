@@ -121,7 +121,7 @@
     <commons-codec.version>1.19.0</commons-codec.version>
     <javaparser.version>3.28.2</javaparser.version>
     <prometheus-metrics.version>1.8.0</prometheus-metrics.version>
-    <snakeyaml-engine.version>3.0.1</snakeyaml-engine.version>
+    <snakeyaml-engine.version>3.1.1</snakeyaml-engine.version>
     <jte.version>3.2.5</jte.version>
     <commonmark.version>0.33.0</commonmark.version>
     <flyway.version>11.20.2</flyway.version>
