@@ -71,6 +71,11 @@ final class AccessReader {
     if (text.isEmpty()) {
       return INVALID;
     }
+    if (text.strip().chars().anyMatch(Character::isWhitespace)) {
+      String hint = "check the indentation of the next line, and write a space as %20";
+      section.problem("url", "a database URL", "white space", hint);
+      return INVALID;
+    }
     if (StoreUrl.isStoreUrl(text)) {
       return readStore(section, text, user, password);
     }

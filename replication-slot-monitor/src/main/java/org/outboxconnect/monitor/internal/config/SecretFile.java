@@ -3,7 +3,7 @@ package org.outboxconnect.monitor.internal.config;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Supplier;
@@ -19,6 +19,7 @@ import org.outboxconnect.diagnosis.internal.file.FileTrouble;
 record SecretFile<T>(String setting, Path file, ValueSyntax<T> syntax) implements Supplier<T> {
 
   private static final int MAX_BYTES = 64 << 10;
+  private static final String ENCODING = "it is not UTF-8, or UTF-16 with a byte order mark";
 
   /**
    * Reads the secret. Throws {@link UncheckedIOException} if the file is unreadable or its content
@@ -39,15 +40,20 @@ record SecretFile<T>(String setting, Path file, ValueSyntax<T> syntax) implement
   T read() throws IOException {
     try (InputStream in = Files.newInputStream(file)) {
       byte[] bytes = in.readNBytes(MAX_BYTES + 1);
-      String text = new String(bytes, StandardCharsets.UTF_8).replaceFirst("\\r?\\n\\z", "");
-      if (text.isEmpty() || bytes.length > MAX_BYTES) {
-        throw new IOException(text.isEmpty() ? "it is empty" : "it is larger than 64 KiB");
+      if (bytes.length > MAX_BYTES) {
+        throw new IOException("it is larger than 64 KiB");
+      }
+      String text = YamlFile.decode(bytes).replaceFirst("\\r?\\n\\z", "");
+      if (text.isEmpty() || text.contains("\0")) {
+        throw new IOException(text.isEmpty() ? "it is empty" : ENCODING);
       }
       T secret = syntax.parse(text);
       if (secret == null) {
         throw new IOException("it does not contain " + syntax.expected());
       }
       return secret;
+    } catch (CharacterCodingException malformed) {
+      throw new IOException(ENCODING, malformed);
     }
   }
 }

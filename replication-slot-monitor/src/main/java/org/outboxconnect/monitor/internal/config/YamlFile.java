@@ -47,8 +47,8 @@ final class YamlFile {
    * reveal a password.
    */
   private static final String HINT =
-      "indent with spaces, not tabs; quote values that start with * & ! | > % @ ` or contain"
-          + " \": \" or \" #\"";
+      "indent with spaces, not tabs; put single quotes around values that start with * & ! | > % @ `"
+          + " or contain a comma, a backslash, \": \" or \" #\"";
 
   private final Path file;
 
@@ -75,9 +75,7 @@ final class YamlFile {
       if (bytes.length > MAX_BYTES) {
         throw invalid("at most 1 MiB", "more", "check the path");
       }
-      StringWriter text = new StringWriter();
-      new YamlUnicodeReader(new ByteArrayInputStream(bytes)).transferTo(text);
-      return text.toString();
+      return decode(bytes);
     } catch (CharacterCodingException binary) {
       throw invalid(
           "UTF-8, or UTF-16 with a byte order mark",
@@ -87,6 +85,13 @@ final class YamlFile {
       throw invalid(
           "a readable file", FileTrouble.whenReading(failure), "check the path and permissions");
     }
+  }
+
+  /** Decodes any text in UTF-8, or in the Unicode encoding that its byte order mark names. */
+  static String decode(byte[] bytes) throws IOException {
+    StringWriter text = new StringWriter();
+    new YamlUnicodeReader(new ByteArrayInputStream(bytes)).transferTo(text);
+    return text.toString();
   }
 
   private @Nullable Object parse(String text) {
@@ -104,7 +109,7 @@ final class YamlFile {
       return new Load(settings).loadFromString(text);
     } catch (DuplicateKeyException duplicate) {
       throw invalid("unique keys", "a duplicate" + at(duplicate.getProblemMark()), "remove one");
-    } catch (YamlEngineException failure) {
+    } catch (YamlEngineException | NumberFormatException failure) {
       throw invalid(VALID, "a syntax error" + at(failure, text), HINT);
     }
   }
@@ -112,13 +117,20 @@ final class YamlFile {
   /** Enforces the limits that the loader has no setting for, before it builds anything. */
   private void requirePlain(Iterable<Event> events) {
     int depth = 0;
+    int flowDepth = 0;
     int documents = 0;
     int nodes = 0;
     for (Event event : events) {
       switch (event.getEventId()) {
         case DocumentStart -> documents++;
-        case MappingStart, SequenceStart -> depth++;
-        case MappingEnd, SequenceEnd -> depth--;
+        case MappingStart, SequenceStart -> {
+          depth++;
+          flowDepth += ((CollectionStartEvent) event).isFlow() ? 1 : 0;
+        }
+        case MappingEnd, SequenceEnd -> {
+          depth--;
+          flowDepth = Math.max(0, flowDepth - 1);
+        }
         default -> {}
       }
       reject(documents > 1, VALID, "a second document", event);
@@ -134,6 +146,9 @@ final class YamlFile {
               ? scalar.getTag().isPresent()
               : event instanceof CollectionStartEvent start && start.getTag().isPresent();
       reject(tagged, VALID, "a tag", event);
+      // In {password: ab,cd}, the rest of the password is a key, so no error may quote that key.
+      boolean empty = event instanceof ScalarEvent s && s.isPlain() && s.getValue().isEmpty();
+      reject(empty && flowDepth > 0, "key: value", "a key without a value", event);
     }
   }
 
@@ -147,7 +162,7 @@ final class YamlFile {
     return new ConfigException(List.of(new ConfigProblem(file.toString(), expected, found, hint)));
   }
 
-  private static String at(YamlEngineException failure, String text) {
+  private static String at(RuntimeException failure, String text) {
     if (failure instanceof ReaderException unprintable) {
       // A ReaderException gives only the position of the invalid character in the whole text, so
       // compute the line and the column from that position.

@@ -225,7 +225,7 @@ class ConfigLoaderTest {
 
   @Test
   void should_not_quote_a_password_that_a_typo_moved_into_a_key_or_value() {
-    String text = "listen: postgres://me:hunter2@db/x\nservers: [{url: x, password:hunter2}]\n";
+    String text = "listen: postgres://me:hunter2@db/x\nservers: [{url: x, password:hunter2: y}]\n";
 
     assertThat(Yaml.problems(folder, text)).hasSize(3); // which checks for the password
   }

@@ -33,6 +33,8 @@ class HostileYamlTest {
         Arguments.of("servers:\n  - a: 1\n hunter2: b\n", "a syntax error at line 3, column "),
         Arguments.of("a: b: hunter2\n", "a syntax error at line 1, column 5"),
         Arguments.of("password: @hunter2\n", "a syntax error at line 1, column 11"),
+        Arguments.of("password: \"hunter2\\UFFE30EEE\"\n", "a syntax error"),
+        Arguments.of("a: 1\nb: {c: [], password: ab,hunter2}\n", "a key without a value at line 2"),
         Arguments.of("password: !hunter2 x\n", "a tag at line 1, column 11"),
         Arguments.of("password: !!str hunter2\n", "a tag at line 1, column 11"),
         Arguments.of("servers: !!set {hunter2}\n", "a tag at line 1, column 10"),
@@ -95,6 +97,23 @@ class HostileYamlTest {
     Path file = Files.writeString(folder.resolve("a.yaml"), "\uFEFFa: ä\r\nb: c\r\n", charset);
 
     assertThat(YamlFile.read(file)).isEqualTo(Map.of("a", "ä", "b", "c"));
+  }
+
+  @Test
+  void should_read_an_emoji_when_it_is_at_the_end_of_the_parsers_buffer() {
+    for (int offset = 1_020; offset < 1_030; offset++) {
+      Path file = Yaml.file(folder, "#".repeat(offset) + "😀\na: {b: ''}\nc:\n");
+
+      assertThat(YamlFile.read(file)).isEqualTo(Map.of("a", Map.of("b", ""), "c", ""));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"postgres://mon@db/shop", "jdbc:postgresql://db/shop"})
+  void should_refuse_a_url_when_the_next_line_continues_it(String url) {
+    assertThat(Yaml.problems(folder, "servers:\n  - url: " + url + "\n      password:hunter2\n"))
+        .singleElement()
+        .returns("white space", ConfigProblem::found);
   }
 
   @Test

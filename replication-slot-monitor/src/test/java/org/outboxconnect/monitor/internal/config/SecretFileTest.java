@@ -7,12 +7,16 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SecretFileTest {
 
@@ -28,6 +32,25 @@ class SecretFileTest {
     assertThat(password.get()).isEqualTo("second");
     Files.writeString(file, " third \n\n");
     assertThat(password.get()).isEqualTo(" third \n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+  void should_read_the_secret_when_it_has_a_byte_order_mark(Charset charset) throws IOException {
+    Path file = Files.writeString(folder.resolve("password"), "\uFEFFhunter2ä\r\n", charset);
+
+    assertThat(password(file).get()).isEqualTo("hunter2ä");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"hunter2ä, ISO-8859-1", "hunter2, UTF-16LE"})
+  void should_name_the_file_and_the_encoding_when_it_is_another(String text, Charset charset)
+      throws IOException {
+    Path file = Files.writeString(folder.resolve("password"), text, charset);
+
+    assertThatThrownBy(password(file)::get)
+        .hasMessageContainingAll(file.toString(), "not UTF-8")
+        .hasMessageNotContaining("hunter2");
   }
 
   @Test
