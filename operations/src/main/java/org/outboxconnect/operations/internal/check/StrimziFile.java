@@ -14,6 +14,7 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.api.lowlevel.Compose;
 import org.snakeyaml.engine.v2.api.lowlevel.Parse;
+import org.snakeyaml.engine.v2.common.FlowStyle;
 import org.snakeyaml.engine.v2.events.Event;
 import org.snakeyaml.engine.v2.events.NodeEvent;
 import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
@@ -98,7 +99,7 @@ final class StrimziFile {
       }
       new Compose(settings).composeAllFromString(text).forEach(documents::add);
       return documents;
-    } catch (YamlEngineException | StackOverflowError invalid) {
+    } catch (YamlEngineException | NumberFormatException | StackOverflowError invalid) {
       // Report only the line and column of the error. The parser's own message is left out, because
       // it quotes the invalid line, which may contain a password.
       String place =
@@ -113,7 +114,7 @@ final class StrimziFile {
               : "";
       throw CommandException.usage(
           "[%s] is not valid YAML%s".formatted(file, place),
-          "indent with spaces, and render templates first");
+          "indent with spaces, render templates first, and single-quote values that start with * @ , or contain a backslash");
     }
   }
 
@@ -144,6 +145,9 @@ final class StrimziFile {
    */
   private List<NodeTuple> merged(Node mapping) {
     visit(1 + (int) entries(mapping).count());
+    if (mapping instanceof MappingNode map && map.getFlowStyle() == FlowStyle.FLOW) {
+      entries(mapping).map(NodeTuple::getValueNode).forEach(this::requireValue);
+    }
     List<NodeTuple> entries =
         entries(mapping)
             .filter(entry -> !key(entry).equals("<<"))
@@ -157,6 +161,16 @@ final class StrimziFile {
         .filter(entry -> keys.add(key(entry)))
         .forEach(entries::add);
     return entries;
+  }
+
+  /** Names only the line, because {@code {password:secret}} is one key without a value. */
+  private void requireValue(Node value) {
+    if (value instanceof ScalarNode scalar && scalar.isPlain() && scalar.getValue().isEmpty()) {
+      throw CommandException.usage(
+          "[%s] has a key without a value at line %d"
+              .formatted(file, value.getStartMark().orElseThrow().getLine() + 1),
+          "put a space after each colon, and quote values that contain a comma");
+    }
   }
 
   private static Stream<NodeTuple> entries(Node node) {

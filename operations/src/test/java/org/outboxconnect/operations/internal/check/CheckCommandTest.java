@@ -57,6 +57,15 @@ class CheckCommandTest {
   }
 
   @Test
+  void should_read_an_emoji_when_it_is_at_the_end_of_the_parsers_buffer() throws IOException {
+    for (int offset = 1_020; offset < 1_030; offset++) {
+      String text = "#".repeat(offset) + "😀\n" + resource();
+
+      check(Files.writeString(folder.resolve("a.yaml"), text)).exits(0);
+    }
+  }
+
+  @Test
   void should_merge_the_worker_files() {
     Path connector = PRESETS.resolve("outbox-cdc-exactly-once.json");
     Path worker = PRESETS.resolve("worker.properties");
@@ -130,6 +139,11 @@ class CheckCommandTest {
       a.json | ["hunter2"] | expected an object
       a.json | '' | expected an object
       a.yaml | password: "hunter2 | not valid YAML at line 1
+      a.yaml | password: "hunter2\\UFFE30EEE" | not valid YAML
+      a.yaml | password: *hunter2 | quote values that start with
+      a.yaml | password: @hunter2 | quote values that start with
+      a.yaml | password: ,hunter2 | quote values that start with
+      a.yaml | {kind: KafkaConnector, spec: {config: {database.password:hunter2}}} | a key without a value at line 1
       a.yaml | kind: Secret | contains no connector
       a.properties | password=\\uhunter2 | not a valid properties file
       """)
