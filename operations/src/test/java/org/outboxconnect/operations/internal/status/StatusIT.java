@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
+import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.process.Wait;
 
 @Tag("extended")
@@ -53,6 +54,20 @@ class StatusIT {
     assertThat(status.at("/consumers/0/dead_letters").asInt()).isEqualTo(1);
     assertThat(status.get("findings").toString())
         .contains("is STOPPED", "not been published for up to", "dead-lettered");
+  }
+
+  @Test
+  void should_name_the_upgrade_when_the_inbox_is_too_old() throws Exception {
+    for (SchemaScripts.Script script : SchemaScripts.INBOX.scripts().subList(0, 9)) {
+      db.run(script.text());
+    }
+    Ctl ctl = db.ctl().withoutConnect().withoutKafka();
+
+    assertThat(ctl.run("status").exits(1).text())
+        .contains("is older than V10", "outboxctl install --inbox-only")
+        .doesNotContain("No dead letters");
+    ctl.run("install", "--inbox-only", "--yes").exits(0);
+    assertThat(ctl.run("status").exits(0).text()).contains("No dead letters");
   }
 
   @Test

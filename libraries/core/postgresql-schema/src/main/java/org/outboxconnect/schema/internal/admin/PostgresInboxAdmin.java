@@ -69,6 +69,7 @@ public final class PostgresInboxAdmin extends PostgresInstallable implements Inb
 
   @Override
   public List<Backlog> backlogs() {
+    requireSupported();
     if (!database.call(
         () ->
             database.holds("SELECT has_column_privilege('inbox_parked', 'parked_at', 'SELECT')"))) {
@@ -99,10 +100,14 @@ public final class PostgresInboxAdmin extends PostgresInstallable implements Inb
 
   @Override
   public DeadLetters deadLetters(@Nullable String consumer, @Nullable List<String> ids) {
+    requireSupported();
+    return database.call(() -> new PostgresDeadLetters(database, consumer, ids));
+  }
+
+  private void requireSupported() {
     database
         .call(() -> database.locateQuoted("inbox_progress"))
         .ifPresent(home -> database.requireSupported(SchemaPart.INBOX, home));
-    return database.call(() -> new PostgresDeadLetters(database, consumer, ids));
   }
 
   @Override
