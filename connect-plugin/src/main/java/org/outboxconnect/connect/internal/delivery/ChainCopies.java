@@ -6,6 +6,7 @@ import java.io.InterruptedIOException;
 import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.net.http.HttpTimeoutException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -39,12 +40,20 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A probe runs on a separate thread, so that this class can abandon the probe if it hangs. Later
  * probes then use a new thread and a new copy. The copy is never replaced for any other reason.
- * Thread-safe.
+ * After each hang, the probes in the background get twice the time, because the first call of a new
+ * copy can be slow. Thread-safe.
  */
 final class ChainCopies implements ChainProbe {
 
   private static final Logger LOG = LoggerFactory.getLogger(ChainCopies.class);
-  private static final long MAX_MILLIS = 10_000;
+
+  /**
+   * How long the task waits for a probe, and how long the first probe in the background may take.
+   */
+  private static final Duration USUAL_TIME = Duration.ofSeconds(10);
+
+  /** How often the time of a probe in the background can double. */
+  private static final int MAX_DOUBLINGS = 5;
 
   /**
    * How long closing the copies may take in total. Connect waits only 5 seconds for a task to stop.
@@ -85,9 +94,19 @@ final class ChainCopies implements ChainProbe {
    */
   private final List<ProbeThread> threads = new ArrayList<>();
 
+  private final long usualMillis;
+
+  /** The number of probes that have not finished in time. {@link #turn} guards it. */
+  private int hangs;
+
   private boolean isClosed;
 
   ChainCopies(ConnectorModel connector, Executor background) {
+    this(connector, background, USUAL_TIME);
+  }
+
+  ChainCopies(ConnectorModel connector, Executor background, Duration usualTime) {
+    this.usualMillis = usualTime.toMillis();
     this.connector = connector;
     this.background = background;
     this.isEnabled =
@@ -97,13 +116,17 @@ final class ChainCopies implements ChainProbe {
   @Override
   public CompletableFuture<Boolean> mayPass(SourceRecord record) {
     return CompletableFuture.supplyAsync(
-        () -> diagnose(record).kind() == Kind.NOT_REPEATED, background);
+        () -> probe(record, MAX_DOUBLINGS).kind() == Kind.NOT_REPEATED, background);
   }
 
   @Override
   public Diagnosis diagnose(SourceRecord record) {
+    return probe(record, 0);
+  }
+
+  private Diagnosis probe(SourceRecord record, int maxDoublings) {
     try {
-      if (!isEnabled || !turn.tryLock(MAX_MILLIS, TimeUnit.MILLISECONDS)) {
+      if (!isEnabled || !turn.tryLock(usualMillis, TimeUnit.MILLISECONDS)) {
         return Diagnosis.UNKNOWN;
       }
     } catch (InterruptedException e) {
@@ -115,9 +138,12 @@ final class ChainCopies implements ChainProbe {
       // Give the probe a copy of the record, because a probe that hangs could still use the
       // record after this call has returned.
       SourceRecord unchanged = RecordCopies.of(record);
-      idleThread()
-          .ifPresent(
-              thread -> thread.runAndWait(copy -> tryOn(copy, unchanged, result::set), MAX_MILLIS));
+      long maxMillis = usualMillis << Math.min(hangs, maxDoublings);
+      ProbeThread thread = idleThread().orElse(null);
+      if (thread != null) {
+        thread.runAndWait(copy -> tryOn(copy, unchanged, result::set), maxMillis);
+        hangs += thread.isBusy() ? 1 : 0;
+      }
       return requireNonNull(result.get());
     } finally {
       turn.unlock();

@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.UncheckedIOException;
 import java.net.SocketException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.SchemaBuilder;
@@ -64,6 +67,49 @@ class ChainCopiesTest {
     public void close() {
       LIFE.add("close on " + Thread.currentThread().getId());
     }
+  }
+
+  /** The first call of each instance takes longer than the first two probes may. */
+  public static final class SlowStart implements Transformation<SourceRecord> {
+    static final Duration FIRST_CALL = Duration.ofMillis(300);
+
+    private boolean hasStarted;
+
+    @Override
+    public void configure(Map<String, ?> settings) {}
+
+    @Override
+    public SourceRecord apply(SourceRecord record) {
+      long end = System.nanoTime() + FIRST_CALL.toNanos();
+      while (!hasStarted && System.nanoTime() - end < 0) {
+        LockSupport.parkNanos(end - System.nanoTime());
+      }
+      hasStarted = true;
+      return record;
+    }
+
+    @Override
+    public ConfigDef config() {
+      return new ConfigDef();
+    }
+
+    @Override
+    public void close() {}
+  }
+
+  @Test
+  void should_pass_an_smt_whose_first_call_is_slow_after_some_probes() {
+    Map<String, String> settings =
+        Map.of("transforms", "own", "transforms.own.type", SlowStart.class.getName());
+    ChainCopies copies =
+        new ChainCopies(
+            new ConnectorModel(settings), Runnable::run, SlowStart.FIRST_CALL.dividedBy(3));
+
+    List<Boolean> results =
+        Stream.generate(() -> copies.mayPass(FakeEvents.event("t", 1)).join()).limit(6).toList();
+    copies.close();
+
+    assertThat(results).contains(false).endsWith(true);
   }
 
   @ParameterizedTest
