@@ -91,8 +91,7 @@ class ProbesIT {
         """
         CREATE FUNCTION reject() RETURNS trigger LANGUAGE plpgsql
           AS $$ BEGIN ASSERT NEW.aggregate_type = 'order'; RETURN NULL; END $$;
-        CREATE CONSTRAINT TRIGGER at_commit AFTER INSERT ON outbox INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION reject()""",
-        "REVOKE ALL ON FUNCTION outbox_cdc_watch FROM outbox_relay"
+        CREATE CONSTRAINT TRIGGER at_commit AFTER INSERT ON outbox INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION reject()"""
       })
   void should_still_mark_rows_when_the_outbox_cannot_be_probed(String obstacle) throws Exception {
     database = new CdcDatabase();

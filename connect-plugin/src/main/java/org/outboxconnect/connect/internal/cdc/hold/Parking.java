@@ -70,9 +70,8 @@ public final class Parking {
           hold.explanation());
       // An event for an unavailable partition is held in the state QUEUED, with the reason
       // topic_unavailable. The view outbox_status looks for that reason, but only among the oldest
-      // QUEUED events, and only from schema version V26 on. The view could therefore miss the
-      // problem. To make sure that operators see it, also count a publish error, which the task
-      // later writes to the database.
+      // QUEUED events, and could therefore miss the problem. To make sure that operators see it,
+      // also count a publish error, which the task later writes to the database.
       if (hold.equals(Decision.AWAIT_PARTITION)) {
         delivery
             .reports()
