@@ -1,6 +1,7 @@
 -- The outbox's registered publication, or that of setting outbox.publication_name: inserts into the outbox and
 -- the heartbeat table, nothing else. Before the slot, because a slot decodes with the publication as it was when the event was
--- written. May be repeated; for a further outbox it adds the table.
+-- written. May be repeated; for a further outbox it adds the table. It adds "position" to a column list that lacks it,
+-- because the connector marks a delivered row by its position and ID.
 --
 -- With setting outbox.shards = 3, the publications "outbox_3_0" to "outbox_3_2", each with a third of the
 -- aggregates: from PostgreSQL 15 on, and each for a connector of its own.
@@ -38,6 +39,7 @@ DECLARE
   columns text := '';
   added regclass[];
   await_writers regprocedure;
+  publish_position regprocedure;
 BEGIN
   SET LOCAL search_path = pg_catalog; -- from here on nothing that others have made is used
 
@@ -70,6 +72,7 @@ BEGIN
     heartbeat := to_regclass(home || '.outbox_heartbeat');
     registry := to_regclass(home || '.outbox_shards');
     await_writers := to_regprocedure(home || '.outbox_await_writers(regclass[])');
+    publish_position := to_regprocedure(home || '.outbox_publish_position(regclass)');
   END LOOP;
   publication_name := coalesce(publication_name, 'outbox');
   shards := coalesce(shards, 1);
@@ -85,7 +88,7 @@ BEGIN
   -- PostgreSQL 14 knows no column lists. The columns left out are read by no relay, and decoding
   -- timestamps costs about a fifth of its throughput.
   IF current_setting('server_version_num')::integer >= 150000 THEN
-    columns := '(id, aggregate_type, aggregate_id, event_type, payload, headers)';
+    columns := '(id, aggregate_type, aggregate_id, event_type, payload, headers, position)';
   END IF;
 
   IF shards < 1 OR shards > 1 AND current_setting('server_version_num')::integer < 150000 THEN
@@ -136,7 +139,7 @@ BEGIN
         ERRCODE = 'object_not_in_prerequisite_state',
         MESSAGE = format('Publication "%s" exists, and publishes the changes of other tables than %s. Nothing was changed.', name, outbox),
         HINT = 'Register another name with outbox_create(schema, table, publication_name => ...), then run this file again.';
-    -- One that is there may have been adapted on purpose: nothing of it is changed.
+    -- One that is there may have been adapted on purpose: nothing else of it is changed.
     ELSIF NOT publication.pubinsert
           OR (publication.pubupdate OR publication.pubdelete OR publication.pubtruncate) AND name IS DISTINCT FROM adopted THEN
       RAISE EXCEPTION USING
@@ -187,6 +190,9 @@ BEGIN
     END IF;
   END LOOP;
 
+  IF publish_position IS NOT NULL THEN
+    EXECUTE format('SELECT %s($1)', publish_position::regproc) USING outbox;
+  END IF;
   IF await_writers IS NOT NULL THEN
     EXECUTE format('SELECT %s($1)', await_writers::regproc) USING added;
   END IF;

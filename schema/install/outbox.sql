@@ -552,6 +552,9 @@ EXECUTE pg_catalog.replace($source$
 -- - stored_lsn is set only for a fallback row. It is the end of the WAL at the time when the relay stored the event here.
 --   The insert of the fallback row into the outbox table is in the WAL too, so the slot may deliver the same event a second
 --   time. This duplicate, "the slot's copy", can be recognized because its LSN is before stored_lsn.
+-- - row_position is the position of the event's row in the outbox, which stays pending while the event is held. It is NULL
+--   for a fallback row, and if the publication lacks that column. An event with a row_position but no lsn was read from
+--   the table because of its baseline (see outbox_baselines), and is not a fallback row.
 -- - aggregate_hash is a hash of the aggregate type and ID. It does not change if an operator corrects those values. Events
 --   with the same hash are sent in the order of place.
 -- - is_refused is true if the event has caused the Kafka Connect task to fail, through an error in Kafka, an SMT or a
@@ -591,6 +594,7 @@ CREATE TABLE outbox_held (
   relation bytea,
   change bytea,
   stored_lsn pg_lsn,
+  row_position bigint,
   PRIMARY KEY (slot_name, place)
 );
 
@@ -755,6 +759,55 @@ COMMENT ON TABLE outbox_partition_ends IS
 COMMENT ON COLUMN outbox_partition_ends.ends IS 'Upper bound of the partition, exclusive.';
 COMMENT ON COLUMN outbox_partition_ends.cluster IS
   'System identifier and timeline to which the position belongs; after a restore or a failover it is noted anew.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Holds the baseline of each slot and outbox. The CDC relay reads the pending rows up to the baseline from the outbox table,
+-- and gets the later rows from the slot. A row is pending while its published_at is NULL.
+--
+-- - baseline is a value of the outbox's column "position". It is NULL while the slot cannot supply events, so that all rows
+--   come from the table.
+-- - system_identifier, publication_entry and confirmed_lsn say when the baseline applies: on the same server, with an
+--   unchanged publication, and while the slot has not moved beyond what the relay has confirmed.
+-- - The columns history_* are set while rows remain that the slot delivered before the relay began to settle rows. Those
+--   rows lie after history_after, up to history_until. history_writers lists the transactions that could still commit such
+--   a row. When they have ended, history_lsn gets the end of the WAL. Once the relay has confirmed that LSN, each of these
+--   rows has been delivered or is held, and outbox_cdc_tidy marks it.
+CREATE TABLE outbox_baselines (
+  slot_name         text     NOT NULL,
+  outbox_table      regclass NOT NULL,
+  baseline          bigint,
+  system_identifier bigint   NOT NULL,
+  publication_entry text,
+  confirmed_lsn     pg_lsn,
+  history_after     bigint,
+  history_until     bigint,
+  history_writers   text[],
+  history_lsn       pg_lsn,
+  PRIMARY KEY (slot_name, outbox_table)
+);
+
+COMMENT ON TABLE outbox_baselines IS
+  'Private: the position up to which OutboxCdcSource reads the pending rows of an outbox from the table instead of the slot.';
+
+-- Lists the rows that Kafka has acknowledged, but that could not be settled yet. The relay never sends such a row again,
+-- and retries it with each heartbeat. A trigger or a lock on the outbox therefore neither stops delivery nor causes
+-- duplicates. transaction_id is set if the row's transaction was not visible yet.
+CREATE TABLE outbox_unsettled (
+  outbox_table    regclass    NOT NULL,
+  position        bigint      NOT NULL,
+  id              uuid        NOT NULL,
+  transaction_id  bigint,
+  reason          text        NOT NULL,
+  acknowledged_at timestamptz NOT NULL DEFAULT now(),
+  retries         integer     NOT NULL DEFAULT 0,
+  PRIMARY KEY (outbox_table, position, id)
+);
+
+CREATE INDEX outbox_unsettled_next ON outbox_unsettled (outbox_table, retries, position);
+
+COMMENT ON TABLE outbox_unsettled IS
+  'Private: the rows that Kafka has acknowledged, and that OutboxCdcSource could not mark as published yet.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -7070,7 +7123,8 @@ EXECUTE pg_catalog.replace($source$
 --    read_from. Every earlier event that has a safety copy (a backup in the table outbox_copies) will therefore be restored
 --    as a fallback row.
 -- 3. It deletes the outbox's row in outbox_marks. Housekeeping uses that row to determine which RETAINED events the slot
---    has seen. Without the row, every event that is not marked as published counts as missed.
+--    has seen. Without the row, every event that is not marked as published counts as missed. For the same reason,
+--    it makes the outbox's baseline in outbox_baselines infinite.
 -- 4. It sets outbox_reads.lost_lsn, which makes writers store fallback rows until a later row or probe has arrived through
 --    the slot.
 CREATE FUNCTION outbox_cdc_probe_lost(slot text, outbox regclass, since text) RETURNS void
@@ -7086,6 +7140,7 @@ BEGIN
     SELECT FROM outbox_home.outbox_reads WHERE slot_name = slot AND outbox_table = outbox AND lost_lsn IS NOT NULL));
   UPDATE outbox_home.outbox_copying SET read_from = pg_current_wal_insert_lsn() WHERE slot_name = slot;
   DELETE FROM outbox_home.outbox_marks WHERE outbox_table = outbox;
+  UPDATE outbox_home.outbox_baselines SET baseline = NULL, history_until = NULL WHERE slot_name = slot AND outbox_table = outbox;
   INSERT INTO outbox_home.outbox_reads (slot_name, outbox_table, relay_lsn, read_lsn, lost_lsn)
   SELECT slot, outbox, relay_lsn, '0/0', pg_current_wal_insert_lsn() FROM outbox_home.outbox_slots WHERE slot_name = slot
   ON CONFLICT (slot_name, outbox_table) DO UPDATE SET relay_lsn = excluded.relay_lsn, lost_lsn = excluded.lost_lsn;
@@ -8850,11 +8905,6 @@ EXECUTE pg_catalog.replace($source$
 -- - If the event was already parked, the failed attempt was an automatic retry by the relay. holds_topic keeps its value.
 -- - If the event was not parked yet, holds_topic becomes true only if another parked event of the same topic was refused
 --   within the last ten minutes.
---
--- Marking a retained row as published runs the triggers of the row's table. The function is SECURITY DEFINER, so those
--- triggers run with the privileges of the function's owner. The triggers of an arbitrary table must not get those
--- privileges. The function therefore marks a row only if the table is a registered outbox, and the function's owner has the
--- privileges of the table's owner.
 CREATE FUNCTION outbox_cdc_held_outcomes(slot text, places bigint[], outcomes text[], topics text[], reasons text[]) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -8882,13 +8932,10 @@ BEGIN
     WITH deleted AS (
       DELETE FROM outbox_home.outbox_held
       WHERE slot_name = slot AND place = ANY (ARRAY(SELECT place FROM unnest(places, outcomes) AS given (place, outcome) WHERE outcome = 'delivered'))
-      RETURNING outbox_table, event_id)
-    SELECT outbox_table, array_agg(event_id) AS ids FROM deleted GROUP BY outbox_table
+      RETURNING outbox_table, row_position, event_id)
+    SELECT outbox_table, array_agg(row_position) AS positions, array_agg(event_id) AS ids FROM deleted GROUP BY outbox_table
   LOOP
-    -- The triggers of any other table would run with this function's privileges.
-    IF outbox_home.outbox_entry(sent.outbox_table) IS DISTINCT FROM NULL AND outbox_home.outbox_is_owned(sent.outbox_table) THEN
-      EXECUTE format('UPDATE %s SET published_at = now() WHERE id = ANY ($1) AND num_nulls(published_at) = 1', sent.outbox_table) USING sent.ids;
-    END IF;
+    PERFORM outbox_home.outbox_settle_held(slot, sent.outbox_table, sent.positions, sent.ids);
   END LOOP;
 END
 $function$;
@@ -9016,24 +9063,26 @@ BEGIN
     SELECT event.*, named.outbox, place_before + event.ordinality AS new_place,
            (SELECT place FROM outbox_home.outbox_held AS held
             WHERE held.event_id = event.id AND held.slot_name || '' = slot AND (held.aggregate_hash = event.hash) IS TRUE
-              AND CASE WHEN event.lsn IS NULL THEN held.outbox_table = named.outbox ELSE held.lsn = event.lsn END LIMIT 1) AS old_place
+              AND CASE WHEN event.lsn IS NULL THEN held.outbox_table = named.outbox ELSE held.lsn = event.lsn END
+              AND coalesce(held.row_position = event.position, true) LIMIT 1) AS old_place
     FROM ROWS FROM (jsonb_to_recordset(events) AS (
       id uuid, table_name text, lsn pg_lsn, micros bigint, hash bigint, topic text, state text, reason text,
-      names text[], types text[], texts text[], unless_discarded boolean)) WITH ORDINALITY AS event,
+      names text[], types text[], texts text[], unless_discarded boolean, position bigint)) WITH ORDINALITY AS event,
     LATERAL (SELECT coalesce(min(outbox_table)::regclass, default_outbox) FROM outboxes WHERE outboxes.table_name = event.table_name) AS named (outbox)),
   moved AS (
     UPDATE outbox_home.outbox_held AS held
-    SET place = given.new_place, lsn = given.lsn, stored_lsn = CASE WHEN given.lsn IS NULL THEN outbox_home.outbox_wal_end() END FROM given
+    SET place = given.new_place, lsn = given.lsn, row_position = given.position,
+        stored_lsn = CASE WHEN given.lsn IS NULL THEN outbox_home.outbox_wal_end() END FROM given
     WHERE given.old_place IS NOT NULL AND (held.slot_name, held.place) = (slot, given.old_place) AND held.lsn IS NOT NULL AND NOT EXISTS (
       SELECT FROM outbox_home.outbox_held AS later
-      WHERE later.lsn IS NULL AND later.aggregate_hash = held.aggregate_hash AND later.slot_name || '' = slot
+      WHERE later.lsn IS NULL AND later.row_position IS NULL AND later.aggregate_hash = held.aggregate_hash AND later.slot_name || '' = slot
         AND later.place > held.place AND later.place <= inherited OFFSET 0))
   INSERT INTO outbox_home.outbox_held (
     slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts,
-    column_names, column_types, column_texts, bytes, stored_lsn)
+    column_names, column_types, column_texts, bytes, stored_lsn, row_position)
   SELECT slot, new_place, outbox, id, lsn, least(now(), to_timestamp(micros / 1e6)), hash, topic, state, reason, (state = 'parked')::integer,
          names, types, texts, (SELECT coalesce(sum(octet_length(value)), 0) FROM unnest(texts) AS value),
-         CASE WHEN lsn IS NULL THEN outbox_home.outbox_wal_end() END
+         CASE WHEN lsn IS NULL THEN outbox_home.outbox_wal_end() END, position
   FROM given
   WHERE old_place IS NULL
     -- An operator can have discarded the event since the relay looked. Relays before 0.8.0 never look, and must be able to
@@ -9045,6 +9094,8 @@ BEGIN
           WHEN discard.fallback_of IS NULL THEN given.lsn = discard.lsn
           WHEN discard.fallback_of <> given.outbox THEN false
           WHEN given.lsn IS NOT NULL THEN given.lsn < discard.lsn
+          -- A discard settles its row, so a pending row that the relay has read from the table is another event.
+          WHEN given.position IS NOT NULL THEN false
           -- The discard has deleted the flag of a fallback row that the relay had already read. A replay has a new flag.
           ELSE NOT EXISTS (SELECT FROM outbox_home.outbox_fallback AS flag WHERE flag.outbox_table = given.outbox AND flag.id = given.id)
         END);
@@ -9114,6 +9165,43 @@ $function$;
 
 COMMENT ON FUNCTION outbox_cdc_retried(text, bigint, bigint) IS
   'Private: the places of the held events that have failed a task, and that an operator has released since.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Restores the order of an outbox's held events after the relay has read rows from the table. The relay calls it before it
+-- sends any held event.
+--
+-- Suppose that event A is in flight when the later event B of the same aggregate is held, and that the task then crashes.
+-- The slot normally repeats both, which moves B behind A. If the slot is lost, A comes from the table and is stored behind
+-- B, but nothing repeats B. This function therefore orders the events up to the baseline by their positions, ahead of the
+-- later events of their aggregate. It moves all events of such an aggregate to the end. An event without a position stays
+-- behind the events that precede it.
+CREATE FUNCTION outbox_cdc_sort_held(slot text, session uuid, outbox regclass, baseline bigint) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET jit = off
+AS $function$
+DECLARE
+  place_before CONSTANT bigint := outbox_home.outbox_cdc_hold(slot, session, '[]'::jsonb);
+  moved bigint;
+BEGIN
+  WITH own AS (
+    SELECT place, aggregate_hash, CASE WHEN row_position > baseline THEN baseline + 1::numeric ELSE row_position END AS rank
+    FROM outbox_home.outbox_held WHERE slot_name = slot AND place > 0 AND outbox_table = outbox),
+  ranked AS MATERIALIZED (
+    SELECT place, aggregate_hash, coalesce(rank, max(rank) OVER so_far) AS rank, rank < max(rank) OVER so_far AS is_late
+    FROM own WINDOW so_far AS (PARTITION BY aggregate_hash ORDER BY place)),
+  sorted AS (
+    SELECT place, place_before + row_number() OVER (ORDER BY rank NULLS FIRST, place) AS new_place
+    FROM ranked WHERE aggregate_hash IN (SELECT aggregate_hash FROM ranked WHERE is_late))
+  UPDATE outbox_home.outbox_held AS held SET place = new_place FROM sorted WHERE (held.slot_name, held.place) = (slot, sorted.place);
+  GET DIAGNOSTICS moved = ROW_COUNT;
+  UPDATE outbox_home.outbox_held_slots SET last_place = last_place + moved WHERE slot_name = slot;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_sort_held(text, uuid, regclass, bigint) IS
+  'Private: orders the held events up to a baseline by their positions.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -9503,8 +9591,9 @@ EXECUTE pg_catalog.replace($source$
 --    held events again. This update comes first so that the tables are locked in the same order as in outbox_cdc_hold, the
 --    function with which the relay stores events.
 -- 2. It discards or releases ("resolves") the events. An event that waits for its topic is resolved only if event_ids
---    contains its ID. If "discard" is true, the function deletes the events. It records them in outbox_held_discards, so
---    that the relay omits them if the slot redelivers them. If "discard" is false, the function changes the events' state
+--    contains its ID. If "discard" is true, the function deletes the events, and marks their rows. It records them in
+--    outbox_held_discards, so that the relay omits them if the slot redelivers them.
+--    If "discard" is false, the function changes the events' state
 --    to 'queued'. In that case, event_ids can be NULL to release all parked events.
 -- 3. It calls outbox_delete_repeats. The relay may have read a discarded or corrected event from a row of the outbox table
 --    instead of from the slot. That row could still be waiting to be sent, and outbox_delete_repeats keeps the relay from
@@ -9518,6 +9607,8 @@ AS $function$
 DECLARE
   stopped CONSTANT text[] := '{parked, topic_denied, topic_missing}';
   resolved uuid[];
+  positions bigint[];
+  slots text[];
 BEGIN
   -- First, as in outbox_cdc_hold. The relay reads all its held events again when it sees the new number.
   UPDATE outbox_home.outbox_held_slots SET operator_changes = operator_changes + 1
@@ -9526,12 +9617,14 @@ BEGIN
   IF discard THEN
     WITH discarded AS (
       DELETE FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped) AND event_id = ANY (event_ids)
-      RETURNING slot_name, lsn, stored_lsn, event_id),
+      RETURNING slot_name, lsn, stored_lsn, event_id, row_position),
     remembered AS (
       INSERT INTO outbox_home.outbox_held_discards
       SELECT slot_name, coalesce(lsn, stored_lsn), event_id, CASE WHEN lsn IS NULL THEN outbox END FROM discarded
       WHERE coalesce(lsn, stored_lsn) IS NOT NULL ON CONFLICT DO NOTHING)
-    SELECT ARRAY(SELECT event_id FROM discarded) INTO resolved;
+    SELECT coalesce(array_agg(event_id), '{}'), array_agg(row_position), array_agg(slot_name) INTO resolved, positions, slots FROM discarded;
+    PERFORM outbox_home.outbox_settle_held(slot, outbox, array_agg(position), array_agg(id))
+    FROM unnest(slots, positions, resolved) AS discarded (slot, position, id) GROUP BY slot;
   ELSE
     WITH released AS (
       UPDATE outbox_home.outbox_held SET state = 'queued', reason = NULL, attempts = 0, is_refused = (is_refused OR reason = 'dropped-after-probe') IS TRUE, holds_topic = false
@@ -10227,11 +10320,13 @@ AS $function$
     ('function', 'outbox_await_writers', 'regclass[]'),
     ('function', 'outbox_awaits_connector', 'text'),
     ('function', 'outbox_baseline', 'regclass, name, name, integer'),
+    ('table', 'outbox_baselines', 'slot_name, outbox_table, baseline, system_identifier, publication_entry, confirmed_lsn, history_after, history_until, history_writers, history_lsn'),
     ('function', 'outbox_beat', 'text, timestamp with time zone'),
     ('function', 'outbox_begin_repair', 'text'),
     ('function', 'outbox_begin_retirement', 'text, text'),
     ('function', 'outbox_bookmark', 'text, text, text, boolean'),
     ('table', 'outbox_bookmarks', 'subject, scope, basis, start, noted_at, server_started'),
+    ('function', 'outbox_cdc_baselines', 'text, text, boolean'),
     ('function', 'outbox_cdc_check', 'text, text'),
     ('function', 'outbox_cdc_confirm', 'text, pg_lsn'),
     ('function', 'outbox_cdc_confirm_reads', 'text, pg_lsn, oid[], pg_lsn[]'),
@@ -10247,16 +10342,22 @@ AS $function$
     ('function', 'outbox_cdc_held_outcomes', 'text, bigint[], text[], text[], text[]'),
     ('function', 'outbox_cdc_held_page', 'text, bigint, integer, bigint'),
     ('function', 'outbox_cdc_hold', 'text, uuid, jsonb'),
+    ('function', 'outbox_cdc_keep_baselines', 'text, pg_lsn'),
     ('function', 'outbox_cdc_keep_quarantined', 'text, uuid, jsonb, boolean'),
     ('function', 'outbox_cdc_messages_until', 'text, text, text'),
     ('function', 'outbox_cdc_parked_event', 'text, bigint'),
+    ('function', 'outbox_cdc_pending', 'text, regclass, bigint, bigint, bigint[], integer'),
     ('function', 'outbox_cdc_precedes_retirement', 'text, pg_lsn, timestamp with time zone'),
     ('function', 'outbox_cdc_probe', 'text, regclass'),
     ('function', 'outbox_cdc_probe_lost', 'text, regclass, text'),
     ('function', 'outbox_cdc_register', 'text, text, boolean, boolean'),
     ('function', 'outbox_cdc_retried', 'text, bigint, bigint'),
+    ('function', 'outbox_cdc_row_states', 'text, regclass, bigint[], uuid[]'),
     ('function', 'outbox_cdc_secured', 'text, pg_lsn, timestamp with time zone, boolean'),
+    ('function', 'outbox_cdc_settle', 'text, text, bigint[], uuid[], bigint[]'),
     ('function', 'outbox_cdc_settle_copies', 'text, integer'),
+    ('function', 'outbox_cdc_slot_fault', 'text, text'),
+    ('function', 'outbox_cdc_sort_held', 'text, uuid, regclass, bigint'),
     ('function', 'outbox_cdc_spill', 'text, bigint[], text[], bigint[], bigint[], bigint[], integer[], bytea[], bytea[]'),
     ('function', 'outbox_cdc_spill_confirm', 'text, integer, pg_lsn, bigint, bigint, bigint'),
     ('function', 'outbox_cdc_spill_reader', 'text, uuid, text, bigint'),
@@ -10265,8 +10366,10 @@ AS $function$
     ('function', 'outbox_cdc_spilled_page', 'text, uuid, bigint, integer, bigint'),
     ('function', 'outbox_cdc_spilled_place', 'text, bigint, bigint'),
     ('function', 'outbox_cdc_standby_behind', 'text, pg_lsn'),
+    ('function', 'outbox_cdc_tidy', 'text, integer'),
     ('function', 'outbox_cdc_undecodable', 'text'),
     ('function', 'outbox_cdc_watch', 'text'),
+    ('function', 'outbox_cdc_writers', 'text, regclass'),
     ('function', 'outbox_change_obstacle', 'integer, integer, regclass, name, name'),
     ('function', 'outbox_change_shards', 'integer, integer, regclass, name, name'),
     ('function', 'outbox_check_adoptions', ''),
@@ -10344,9 +10447,11 @@ AS $function$
     ('function', 'outbox_has_copies', 'text'),
     ('function', 'outbox_has_future_times', 'outbox_copying'),
     ('function', 'outbox_has_lost_copies', 'text'),
+    ('function', 'outbox_healed_by', 'text, text'),
     ('table', 'outbox_heartbeat', 'slot_name, beat_at, lsn, system_identifier, acknowledged'),
-    ('table', 'outbox_held', 'slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts, first_at, last_at, is_refused, holds_topic, column_names, column_types, column_texts, bytes, transaction_id, relation, change, stored_lsn'),
+    ('table', 'outbox_held', 'slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts, first_at, last_at, is_refused, holds_topic, column_names, column_types, column_texts, bytes, transaction_id, relation, change, stored_lsn, row_position'),
     ('function', 'outbox_held_basis', 'boolean'),
+    ('function', 'outbox_held_condition', 'regclass'),
     ('table', 'outbox_held_discards', 'slot_name, lsn, event_id, fallback_of'),
     ('function', 'outbox_held_problem', 'regclass'),
     ('table', 'outbox_held_slots', 'slot_name, relay_session, is_served, last_place, session_place, operator_changes'),
@@ -10362,6 +10467,7 @@ AS $function$
     ('function', 'outbox_is_replaying', 'regclass, bigint'),
     ('function', 'outbox_is_replaying_day', 'regclass, timestamp with time zone, timestamp with time zone'),
     ('function', 'outbox_keep_pages', 'regclass'),
+    ('function', 'outbox_lacking_position', 'regclass'),
     ('function', 'outbox_last_position', 'regclass'),
     ('function', 'outbox_last_restored_position', 'regclass'),
     ('function', 'outbox_list_adopted', 'outbox_adoptions, text, text[]'),
@@ -10396,6 +10502,7 @@ AS $function$
     ('function', 'outbox_notify_relay', ''),
     ('function', 'outbox_oldest_held', 'regclass, text'),
     ('function', 'outbox_open_transactions', ''),
+    ('function', 'outbox_open_writers', 'regclass'),
     ('function', 'outbox_parked_table', 'regclass'),
     ('table', 'outbox_partition_ends', 'partition, ends, cluster, lsn, noted_at'),
     ('function', 'outbox_partition_kept_because', 'regclass, regclass, name[]'),
@@ -10413,6 +10520,7 @@ AS $function$
     ('function', 'outbox_prune_flags', 'regclass'),
     ('function', 'outbox_prune_polled_flags', 'regclass'),
     ('function', 'outbox_publication_entry', 'regclass, name, integer'),
+    ('function', 'outbox_publish_position', 'regclass'),
     ('table', 'outbox_quarantine_resolved', 'record, outcome, resolved_at'),
     ('table', 'outbox_quarantined', 'table_name, event_id, column_texts'),
     ('function', 'outbox_queue_backlog', 'outbox_adoptions'),
@@ -10439,6 +10547,7 @@ AS $function$
     ('function', 'outbox_relay_report', 'regclass, text, integer, text, integer'),
     ('table', 'outbox_relay_topics', 'outbox_table, relay_name, topics, declared_at'),
     ('function', 'outbox_release', 'uuid[], regclass'),
+    ('function', 'outbox_renew_baseline', 'text, text, regclass, text, boolean'),
     ('function', 'outbox_replay_as_copies', 'regclass, uuid[], timestamp with time zone[], jsonb'),
     ('function', 'outbox_replay_cancel', 'regclass'),
     ('function', 'outbox_replay_check', 'regclass'),
@@ -10465,13 +10574,19 @@ AS $function$
     ('function', 'outbox_restore_shard', 'text, regclass, integer, integer, pg_lsn, integer, pg_lsn'),
     ('function', 'outbox_resume_repaired', 'regclass, uuid[], boolean'),
     ('table', 'outbox_retirements', 'slot_name, wal_end, retired_at'),
+    ('function', 'outbox_retry_unsettled', 'regclass, integer'),
     ('function', 'outbox_role', 'text'),
     ('function', 'outbox_rules', 'regclass'),
     ('function', 'outbox_save_adoption', 'outbox_adoptions'),
     ('function', 'outbox_secured_until', 'text'),
+    ('function', 'outbox_served_by', 'text'),
+    ('function', 'outbox_served_filter', 'text, regclass'),
     ('function', 'outbox_set_bookmark', 'text, text, text, numeric, boolean'),
     ('function', 'outbox_set_copy_after', 'text, regclass'),
     ('function', 'outbox_set_relay', 'text, boolean, regclass'),
+    ('function', 'outbox_settle_held', 'text, regclass, bigint[], uuid[]'),
+    ('function', 'outbox_settle_history', 'text, regclass, integer'),
+    ('function', 'outbox_settle_rows', 'regclass, bigint[], uuid[]'),
     ('function', 'outbox_shard_filter', 'integer, integer'),
     ('function', 'outbox_shard_name', 'text, integer, integer'),
     ('function', 'outbox_shard_obstacle', 'regclass, text, text, text'),
@@ -10514,11 +10629,14 @@ AS $function$
     ('function', 'outbox_topic_condition', 'regclass'),
     ('function', 'outbox_track_copies', 'text'),
     ('function', 'outbox_try_adoption', 'outbox_adoptions, integer, interval, interval'),
+    ('function', 'outbox_try_settling', 'regclass, bigint[], uuid[]'),
     ('function', 'outbox_unadopted_tables', 'text'),
     ('table', 'outbox_unmarked', 'outbox_table, position, id, created_at'),
+    ('table', 'outbox_unsettled', 'outbox_table, position, id, transaction_id, reason, acknowledged_at, retries'),
     ('function', 'outbox_uuidv7', ''),
     ('function', 'outbox_void_flag_bookmarks', 'regclass, integer, integer'),
     ('function', 'outbox_waiting_basis', 'regclass'),
+    ('function', 'outbox_waiting_condition', 'regclass'),
     ('function', 'outbox_wal_end', '')
   ), home AS (SELECT to_regnamespace($name$outbox_home$name$) AS schema)
   SELECT kind, name::name, CASE WHEN kind IN ('function', 'procedure') THEN signature END,
@@ -10547,7 +10665,7 @@ CREATE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 34 -- of Outbox Connect
+  SELECT 35 -- of Outbox Connect
 $function$;
 
 COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the last outbox migration that this schema has.';
@@ -11240,6 +11358,633 @@ COMMENT ON FUNCTION outbox_partitions(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the baseline of each outbox that outbox_healed_by lists, and stores a new one where the stored one no longer
+-- applies. The comment of the table outbox_baselines explains the values. A caller that does not stream the slot, or that
+-- has found a row which the slot has missed, passes false for trusts_slot. All baselines then become NULL.
+--
+-- If the slot serves an outbox that may not be healed, the result is one row of NULLs. The relay then heals none of the
+-- slot's outboxes, also in other installations.
+--
+-- The function takes an advisory lock that lasts until the caller disconnects, so that only one relay reads the tables.
+CREATE FUNCTION outbox_cdc_baselines(slot text, publication text, trusts_slot boolean)
+RETURNS TABLE (schema_name text, table_name text, last_from_table bigint, last_of_history bigint)
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  served record;
+BEGIN
+  FOR served IN SELECT * FROM outbox_home.outbox_healed_by(slot, publication) LOOP
+    IF NOT pg_try_advisory_lock(hashtextextended('org.outboxconnect.cdc.' || slot, 0)) THEN
+      RAISE EXCEPTION USING ERRCODE = 'object_in_use', MESSAGE = format('Another task reads the outboxes of slot "%s".', slot);
+    END IF;
+    PERFORM outbox_home.outbox_renew_baseline(slot, publication, served.outbox, served.row_filter, trusts_slot);
+    RETURN QUERY
+    SELECT served.schema_name::text, served.table_name::text, baseline, history_until FROM outbox_home.outbox_baselines
+    WHERE slot_name = slot AND outbox_table = served.outbox;
+  END LOOP;
+  IF NOT FOUND THEN
+    RETURN QUERY SELECT NULL::text, NULL::text, NULL::bigint, NULL::bigint FROM outbox_home.outbox_served_by(slot) LIMIT 1;
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_baselines(text, text, boolean) IS
+  'Private: makes the caller the only reader of a slot''s outboxes, and returns their baselines.';
+
+-- Stores a new baseline for an outbox, unless the stored one still applies.
+--
+-- The order of the steps matters. The function first reads the publication's entry and the slot's position, then checks
+-- that both work, and only then reads the highest position. Every later row is therefore written while the slot carries it.
+-- If the slot or the publication changes in between, the stored values are outdated, and the next call replaces them.
+--
+-- The first baseline of an outbox is that of outbox_marks, if it is valid. The slot has seen the rows above it, so they are
+-- not sent from the table. Those that the slot does not deliver any more are the outbox's history.
+CREATE FUNCTION outbox_renew_baseline(slot text, publication text, outbox regclass, filter text, trusts_slot boolean) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  entry CONSTANT outbox_home.outbox_registry := outbox_home.outbox_entry(outbox);
+  this_system CONSTANT bigint := (pg_control_system()).system_identifier;
+  published_by CONSTANT text := outbox_home.outbox_publication_entry(outbox, publication::name, 1);
+  confirmed CONSTANT pg_lsn := (
+    SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = slot AND database = current_database());
+  is_usable CONSTANT boolean := trusts_slot AND confirmed IS NOT NULL
+    AND coalesce(outbox_home.outbox_slot_check(outbox, slot, publication, filter) IN ('slot_unproven', 'probe_lost'), true);
+  stored outbox_home.outbox_baselines;
+  highest bigint;
+  of_marks bigint;
+BEGIN
+  SELECT * INTO stored FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox;
+  IF FOUND AND (CASE WHEN is_usable
+    THEN stored.baseline IS NOT NULL AND stored.confirmed_lsn >= confirmed
+         AND (stored.system_identifier, stored.publication_entry) = (this_system, published_by)
+    ELSE stored.baseline IS NULL END)
+  THEN
+    RETURN;
+  END IF;
+  IF is_usable THEN
+    highest := outbox_home.outbox_highest_position(outbox);
+    IF stored.slot_name IS NULL AND outbox_home.outbox_slot_skip(slot) IS NULL AND NOT outbox_home.outbox_discard_stale_marks(outbox) THEN
+      of_marks := outbox_home.outbox_baseline(outbox, entry.slot_name::name, entry.publication_name::name, entry.shards);
+    END IF;
+  END IF;
+  DELETE FROM outbox_home.outbox_baselines WHERE slot_name = slot AND outbox_table = outbox;
+  INSERT INTO outbox_home.outbox_baselines (
+    slot_name, outbox_table, baseline, system_identifier, publication_entry, confirmed_lsn, history_after, history_until, history_writers)
+  VALUES (
+    slot, outbox, least(highest, of_marks), this_system, published_by, confirmed, of_marks, CASE WHEN of_marks < highest THEN highest END,
+    ARRAY(SELECT writer FROM outbox_home.outbox_open_writers(outbox) WHERE of_marks < highest));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_renew_baseline(text, text, regclass, text, boolean) IS 'Private: part of outbox_cdc_baselines.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Records that the relay is about to confirm an LSN to its slot, so that the baselines stay valid. A baseline that the slot
+-- has already passed is left as it is, because another program has moved the slot.
+--
+-- The commit is flushed, and so are all earlier commits. The relay therefore also calls this function with NULL, before it
+-- sends rows that it has read from a table. A writer may have committed those rows asynchronously.
+CREATE FUNCTION outbox_cdc_keep_baselines(slot text, lsn pg_lsn) RETURNS void
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  UPDATE outbox_home.outbox_baselines
+  SET confirmed_lsn = CASE
+    WHEN confirmed_lsn >= (SELECT confirmed_flush_lsn FROM pg_replication_slots AS s WHERE s.slot_name = slot) THEN greatest(confirmed_lsn, lsn)
+    ELSE confirmed_lsn END
+  WHERE slot_name = slot
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_keep_baselines(text, pg_lsn) IS
+  'Private: OutboxCdcSource calls it before it confirms an LSN, and before it sends rows from a table.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Examines the next pending rows of an outbox in the order of their positions, and returns those that wait for the relay of
+-- a slot. The range begins after the position "after_position", and ends with "until_position". The function leaves out the
+-- positions in "skipped", whose events the relay has already read.
+--
+-- The limit max_rows applies to the examined rows, so a call takes about the same time however many events are held.
+-- scanned_until is the position up to which the result is complete. "aggregates" has the first 100 characters of each
+-- row's aggregate ID.
+CREATE FUNCTION outbox_cdc_pending(
+  slot text, outbox regclass, after_position bigint, until_position bigint, skipped bigint[], max_rows integer,
+  OUT positions bigint[], OUT ids uuid[], OUT aggregates text[], OUT scanned_until bigint)
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $function$
+BEGIN
+  -- Two rows can share a position after the sequence was reset, so a page must not end between them.
+  EXECUTE format(
+    $query$SELECT coalesce(array_agg(position) FILTER (WHERE is_waiting), '{}'), coalesce(array_agg(id) FILTER (WHERE is_waiting), '{}'),
+       coalesce(array_agg(aggregate) FILTER (WHERE is_waiting), '{}'), CASE WHEN count(*) >= $4 THEN max(position) ELSE $2 END
+     FROM (
+       SELECT position, id, left(aggregate_id, 100) AS aggregate,
+              position NOT IN (SELECT unnest($3)) AND %2$s AND %3$s AS is_waiting
+       FROM (
+         SELECT position, id, aggregate_id, published_at FROM %1$s WHERE published_at IS NULL AND position > $1 AND position <= $2
+         ORDER BY position FETCH FIRST ($4) ROWS WITH TIES) AS event
+       OFFSET 0) AS examined$query$,
+    outbox, outbox_home.outbox_served_filter(slot, outbox), outbox_home.outbox_waiting_condition(outbox))
+  INTO positions, ids, aggregates, scanned_until USING after_position, until_position, skipped, max_rows;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_pending(text, regclass, bigint, bigint, bigint[], integer) IS
+  'Private: the next rows of an outbox that wait for the relay of a slot.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Returns the state of each given row, in the order of the two parallel arrays. A row is "waiting" if the relay still has
+-- to send it, "done" if it is published, held or acknowledged, and "gone" if the table does not have it.
+CREATE FUNCTION outbox_cdc_row_states(slot text, outbox regclass, positions bigint[], ids uuid[]) RETURNS SETOF text
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+BEGIN
+  PERFORM outbox_home.outbox_served_filter(slot, outbox);
+  RETURN QUERY EXECUTE format(
+    $query$SELECT coalesce((
+       SELECT CASE WHEN %s THEN 'waiting' ELSE 'done' END FROM %s AS event
+       WHERE event.id = given.id AND (event.position = given.position) IS TRUE LIMIT 1), 'gone')
+     FROM unnest($1, $2) WITH ORDINALITY AS given (position, id, number) ORDER BY number$query$,
+    outbox_home.outbox_waiting_condition(outbox), outbox)
+  USING positions, ids;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_row_states(text, regclass, bigint[], uuid[]) IS
+  'Private: whether each of the given rows still waits for the CDC relay.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Settles the rows whose events Kafka has acknowledged. "table_name" is the outbox as schema.table, and the three arrays
+-- are parallel. The function does nothing unless the slot is the registered one.
+--
+-- The slot can deliver a transaction before other sessions see it, for example while its commit waits for a synchronous
+-- standby. Its rows cannot be found yet, so they are recorded in outbox_unsettled, together with the transaction's ID. The
+-- slot delivers only the lower 32 bits of that ID. The snapshot is taken before the rows are looked up, so a transaction
+-- that is visible in it is also visible to the lookup.
+CREATE FUNCTION outbox_cdc_settle(slot text, table_name text, positions bigint[], ids uuid[], transaction_ids bigint[]) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET jit = off
+AS $function$
+DECLARE
+  snapshot CONSTANT pg_snapshot := pg_current_snapshot();
+  invisible CONSTANT bigint[] := ARRAY(
+    SELECT given FROM (SELECT DISTINCT unnest(transaction_ids)) AS streamed (given)
+    WHERE given <> 0 AND (
+      (given - pg_snapshot_xmax(snapshot)::text::bigint) & 4294967295 < 2147483648
+      OR given IN (SELECT running::text::bigint & 4294967295 FROM pg_snapshot_xip(snapshot) AS running)));
+  outbox regclass;
+BEGIN
+  FOR outbox IN
+    SELECT served.outbox FROM outbox_home.outbox_served_by(slot) AS served
+    WHERE served.schema_name || '.' || served.table_name = outbox_cdc_settle.table_name
+  LOOP
+    IF cardinality(invisible) > 0 THEN
+      INSERT INTO outbox_home.outbox_unsettled (outbox_table, position, id, transaction_id, reason)
+      SELECT outbox, given.*, 'their transaction has not finished its commit'
+      FROM unnest(positions, ids, transaction_ids) AS given (position, id, transaction_id) WHERE given.transaction_id = ANY (invisible)
+      ON CONFLICT DO NOTHING;
+    END IF;
+    PERFORM outbox_home.outbox_settle_rows(outbox, positions, ids);
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_settle(text, text, bigint[], uuid[], bigint[]) IS
+  'Private: marks the rows whose events Kafka has acknowledged, if the slot is the registered one.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Returns the code of a slot's fault if the connector may repair it by creating the slot again, and otherwise NULL. The
+-- publication must work first. Up to PostgreSQL 17, a slot that is older than its publication cannot be decoded, and
+-- without the heartbeats the new slot would only retain WAL.
+CREATE FUNCTION outbox_cdc_slot_fault(slot text, publication text) RETURNS text
+LANGUAGE sql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT fault
+  FROM CAST($name$outbox_home.outbox_heartbeat$name$ AS regclass) AS heartbeat,
+       outbox_home.outbox_slot_check(heartbeat, slot, publication, NULL::text) AS fault
+  WHERE fault IN ('slot_missing', 'slot_invalidated', 'slot_undecodable') AND outbox_home.outbox_is_published(heartbeat, publication)
+    AND EXISTS (SELECT FROM outbox_home.outbox_healed_by(slot, publication) WHERE outbox_home.outbox_is_published(outbox, publication))
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_slot_fault(text, text) IS 'Private: why OutboxCdcSource may create its slot again, or NULL.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Settles up to max_rows rows of each outbox that were delivered earlier, and returns whether another call should follow at
+-- once. These are the rows in outbox_unsettled, and the history that outbox_baselines describes.
+CREATE FUNCTION outbox_cdc_tidy(slot text, max_rows integer) RETURNS boolean
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  outbox regclass;
+  has_more boolean := false;
+BEGIN
+  FOR outbox IN SELECT served.outbox FROM outbox_home.outbox_served_by(slot) AS served LOOP
+    IF EXISTS (SELECT FROM outbox_home.outbox_unsettled WHERE outbox_table = outbox) THEN
+      has_more := outbox_home.outbox_retry_unsettled(outbox, max_rows) OR has_more;
+    END IF;
+    has_more := outbox_home.outbox_settle_history(slot, outbox, max_rows) OR has_more;
+  END LOOP;
+  RETURN has_more;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_tidy(text, integer) IS
+  'Private: retries the rows that could not be settled, and marks the rows that were delivered before the first baseline.';
+
+-- Tries again to settle the rows in outbox_unsettled that have had the fewest retries, and returns whether it has settled
+-- any. An error for one row fails its whole batch, so each retry halves the batch until that row is alone. A transaction
+-- holds the lock on its own ID until it is visible, so the function leaves the rows of such a transaction.
+CREATE FUNCTION outbox_retry_unsettled(outbox regclass, max_rows integer) RETURNS boolean
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  running CONSTANT bigint[] := ARRAY(SELECT transactionid::text::bigint FROM pg_locks WHERE locktype = 'transactionid');
+  fewest CONSTANT integer := (
+    SELECT min(retries) FROM outbox_home.outbox_unsettled WHERE outbox_table = outbox AND (transaction_id = ANY (running)) IS NOT TRUE);
+  positions bigint[];
+  ids uuid[];
+  has_settled boolean;
+BEGIN
+  SELECT array_agg(position), array_agg(id) INTO positions, ids
+  FROM (
+    SELECT * FROM outbox_home.outbox_unsettled
+    WHERE outbox_table = outbox AND retries = fewest AND (transaction_id = ANY (running)) IS NOT TRUE
+    ORDER BY position LIMIT greatest(1, max_rows >> least(fewest, 30))) AS oldest;
+  DELETE FROM outbox_home.outbox_unsettled
+  WHERE outbox_table = outbox AND position = ANY (positions) AND ((position, id) IN (
+    SELECT * FROM unnest(positions, ids)
+    EXCEPT SELECT row_position, row_id FROM outbox_home.outbox_try_settling(outbox, positions, ids))) IS TRUE;
+  has_settled := FOUND;
+  UPDATE outbox_home.outbox_unsettled SET retries = retries + 1 WHERE outbox_table = outbox AND position = ANY (positions);
+  RETURN has_settled;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_retry_unsettled(regclass, integer) IS 'Private: part of outbox_cdc_tidy.';
+
+-- Takes the next step in marking the rows that the slot delivered before the relay began to settle rows, and returns
+-- whether more of them can be marked at once. The comment of the table outbox_baselines describes the steps.
+CREATE FUNCTION outbox_settle_history(slot text, outbox regclass, max_rows integer) RETURNS boolean
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  state outbox_home.outbox_baselines;
+  positions bigint[];
+  ids uuid[];
+  reached bigint;
+BEGIN
+  SELECT * INTO state FROM outbox_home.outbox_baselines
+  WHERE slot_name = slot AND outbox_table = outbox AND history_until IS NOT NULL FOR UPDATE;
+  IF NOT FOUND THEN
+    RETURN false;
+  ELSIF state.history_lsn IS NULL THEN
+    IF NOT EXISTS (SELECT FROM outbox_home.outbox_open_writers(outbox) WHERE is_prepared OR writer = ANY (state.history_writers)) THEN
+      UPDATE outbox_home.outbox_baselines SET history_lsn = pg_current_wal_insert_lsn() WHERE slot_name = slot AND outbox_table = outbox;
+    END IF;
+    RETURN false;
+  ELSIF state.confirmed_lsn < state.history_lsn
+        OR state.publication_entry IS DISTINCT FROM (
+          SELECT outbox_home.outbox_publication_entry(served.outbox, served.publication::name, 1)
+          FROM outbox_home.outbox_served_by(slot) AS served WHERE served.outbox = outbox_settle_history.outbox)
+  THEN
+    RETURN false;
+  END IF;
+  SELECT page.positions, page.ids, page.scanned_until INTO positions, ids, reached
+  FROM outbox_home.outbox_cdc_pending(slot, outbox, state.history_after, state.history_until, '{}'::bigint[], max_rows) AS page;
+  PERFORM outbox_home.outbox_settle_rows(outbox, positions, ids);
+  UPDATE outbox_home.outbox_baselines SET history_after = reached, history_until = nullif(history_until, reached)
+  WHERE slot_name = slot AND outbox_table = outbox;
+  RETURN reached < state.history_until;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_settle_history(text, regclass, integer) IS 'Private: part of outbox_cdc_tidy.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Returns the last position that an outbox has handed out, and the transactions that can still commit a row up to that
+-- position. The three arrays are parallel. A transaction locks the table before its row gets a position, so the position
+-- is read first.
+CREATE FUNCTION outbox_cdc_writers(
+  slot text, outbox regclass, OUT last_position bigint, OUT writers text[], OUT transaction_ids bigint[], OUT are_prepared boolean[])
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  PERFORM outbox_home.outbox_served_filter(slot, outbox);
+  last_position := outbox_home.outbox_last_position(outbox);
+  SELECT coalesce(array_agg(writer), '{}'), coalesce(array_agg(transaction_id), '{}'), coalesce(array_agg(is_prepared), '{}')
+  INTO writers, transaction_ids, are_prepared FROM outbox_home.outbox_open_writers(outbox);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_writers(text, regclass) IS
+  'Private: the last position of an outbox, and the open transactions that write to it.';
+
+-- Lists the other transactions that hold the lock which an insert into the outbox takes. A transaction keeps that lock until
+-- its commit is visible. transaction_id is the ID of the top-level transaction, which is older than the IDs of its
+-- savepoints, or 0 if the transaction has none yet. No process holds the locks of a prepared transaction.
+CREATE FUNCTION outbox_open_writers(outbox regclass) RETURNS TABLE (writer text, transaction_id bigint, is_prepared boolean)
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT virtualtransaction || CASE WHEN pid IS NULL THEN ' prepared' ELSE '' END,
+         coalesce((array_agg(transactionid::text::bigint ORDER BY age(transactionid) DESC)
+                   FILTER (WHERE locktype = 'transactionid' AND mode = 'ExclusiveLock'))[1], 0),
+         pid IS NULL
+  FROM pg_locks WHERE granted AND pid IS DISTINCT FROM pg_backend_pid()
+  GROUP BY virtualtransaction, pid
+  HAVING bool_or(locktype = 'relation' AND relation = outbox AND mode = 'RowExclusiveLock'
+                 AND database = (SELECT oid FROM pg_database WHERE datname = current_database()))
+$function$;
+
+COMMENT ON FUNCTION outbox_open_writers(regclass) IS 'Private: the open transactions that write to an outbox.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Lists the outboxes for which the connector of a slot reads pending rows from the table, and repairs the slot.
+--
+-- That is safe only if every event has a row that stays until Kafka has acknowledged it. The write functions do not
+-- guarantee this, so the list is empty unless a test has turned on the setting outbox.test_healing. It is also empty while
+-- the slot has fallback rows, lost safety copies or spilled events, and while an operator repairs or has retired the slot.
+-- The publication must have the column "position", or the relay could not tell which changes the table has supplied.
+CREATE FUNCTION outbox_healed_by(slot text, publication text)
+RETURNS TABLE (outbox regclass, schema_name name, table_name name, row_filter text)
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  IF current_setting('outbox.test_healing', true) IS DISTINCT FROM 'on' THEN
+    RETURN;
+  ELSIF outbox_home.outbox_has_lost_copies(slot)
+     OR EXISTS (SELECT FROM outbox_home.outbox_fallback JOIN outbox_home.outbox_shards USING (outbox_table) WHERE slot_name = slot)
+     OR EXISTS (SELECT FROM outbox_home.outbox_held WHERE slot_name = slot AND place < 0)
+     OR EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND in_repair)
+     OR EXISTS (
+       SELECT FROM outbox_home.outbox_served_by(slot) AS served
+       WHERE served.relay <> 'cdc' OR served.publication <> outbox_healed_by.publication
+          OR (outbox_home.outbox_entry(served.outbox)).retired_after IS NOT NULL
+          OR EXISTS (SELECT FROM outbox_home.outbox_lacking_position(served.outbox)))
+  THEN
+    RETURN;
+  END IF;
+  RETURN QUERY SELECT served.outbox, served.schema_name, served.table_name, served.row_filter FROM outbox_home.outbox_served_by(slot) AS served;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_healed_by(text, text) IS
+  'Private: the outboxes whose pending rows the connector of a slot reads from the table when the slot cannot supply them.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Returns an SQL condition that is true if the event of a row is held for a registered slot. The row must have the alias
+-- "event". A spilled event, which has a negative place, does not count. The condition lets the planner use only the index of
+-- the event IDs.
+CREATE FUNCTION outbox_held_condition(outbox regclass) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT format(
+    'EXISTS (SELECT FROM %s AS held WHERE held.event_id = event.id
+       AND (held.outbox_table::oid = %s::oid AND held.slot_name = ANY (%L::text[]) AND held.place > 0
+            AND coalesce(held.row_position = event.position, true)) IS TRUE OFFSET 0)',
+    $name$outbox_home.outbox_held$name$, outbox::oid, ARRAY(SELECT slot_name FROM outbox_home.outbox_shards WHERE outbox_table = outbox))
+$function$;
+
+COMMENT ON FUNCTION outbox_held_condition(regclass) IS 'Private: an SQL condition for the rows whose events are held.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Adds the column "position" to the column lists with which the registered publications publish an outbox. The CDC relay
+-- settles a row by its position and ID. admin/2_publication.sql calls this function.
+--
+-- A table is dropped from a publication and added again in one transaction, so the slot misses no row. The identifiers in
+-- the catalog change nevertheless. The function therefore updates the two stored copies of them, if they were current.
+-- Otherwise the change would be reported as a possible gap, and the baseline in outbox_marks would be void.
+CREATE FUNCTION outbox_publish_position(outbox regclass) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  entry outbox_home.outbox_registry;
+  lacking record;
+  earlier text;
+  later text;
+BEGIN
+  IF NOT EXISTS (SELECT FROM outbox_home.outbox_lacking_position(outbox)) THEN
+    RETURN;
+  END IF;
+  SELECT * INTO STRICT entry FROM outbox_home.outbox_registry WHERE outbox_table = outbox FOR UPDATE;
+  earlier := outbox_home.outbox_publication_entry(outbox, entry.publication_name::name, entry.shards);
+  FOR lacking IN SELECT * FROM outbox_home.outbox_lacking_position(outbox) LOOP
+    EXECUTE format('ALTER PUBLICATION %I DROP TABLE %s', lacking.name, outbox);
+    EXECUTE format('ALTER PUBLICATION %I ADD TABLE %s (%s, position)%s', lacking.name, outbox, lacking.columns, ' WHERE (' || lacking.filter || ')');
+  END LOOP;
+  later := outbox_home.outbox_publication_entry(outbox, entry.publication_name::name, entry.shards);
+  UPDATE outbox_home.outbox_registry SET publication_entry = later WHERE outbox_table = outbox AND publication_entry = earlier;
+  UPDATE outbox_home.outbox_marks SET publication_entry = later WHERE outbox_table = outbox AND publication_entry = earlier;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_publish_position(regclass) IS 'Private: part of admin/2_publication.sql.';
+
+-- Lists the registered publications of an outbox whose column list lacks "position", with that list and the row filter.
+-- PostgreSQL 14 has no column lists. There, the names prattrs and prqual resolve to the subquery postgres_14.
+CREATE FUNCTION outbox_lacking_position(outbox regclass) RETURNS TABLE (name text, columns text, filter text)
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT lacking.* FROM (SELECT NULL::pg_node_tree AS prqual, NULL::int2vector AS prattrs) AS postgres_14, LATERAL (
+    SELECT publication_name,
+           (SELECT string_agg(quote_ident(attname), ', ' ORDER BY attnum) FROM pg_attribute
+            WHERE attrelid = outbox AND attnum = ANY (prattrs::smallint[])),
+           pg_get_expr(prqual, prrelid)
+    FROM outbox_home.outbox_shards JOIN pg_publication AS p ON pubname = publication_name
+    JOIN pg_publication_rel ON prpubid = p.oid AND prrelid = outbox
+    WHERE outbox_table = outbox
+      AND (SELECT attnum FROM pg_attribute WHERE attrelid = outbox AND attname = 'position') <> ALL (prattrs::smallint[])) AS lacking
+$function$;
+
+COMMENT ON FUNCTION outbox_lacking_position(regclass) IS 'Private: the publications that leave out the position of an outbox''s rows.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Lists the outboxes whose rows the connector of a slot may settle and read. Only the registered slot may do that, because
+-- a second slot on the same table delivers to another destination. The outbox must also belong to the calling function's
+-- owner, because the table's triggers run with that role's privileges.
+CREATE FUNCTION outbox_served_by(slot text)
+RETURNS TABLE (outbox regclass, schema_name name, table_name name, relay text, publication text, row_filter text)
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT outbox_table, nspname, relname, shard.relay, publication_name, shard.row_filter
+  FROM outbox_home.outbox_shards AS shard
+  JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace
+  WHERE slot_name = slot AND shard.relay IN ('cdc', 'switching') AND pg_has_role(relowner, 'USAGE')
+  ORDER BY outbox_table
+$function$;
+
+COMMENT ON FUNCTION outbox_served_by(text) IS 'Private: the outboxes whose rows the connector of a slot may settle.';
+
+-- Returns the row filter of the shard that a slot carries, or "true" for an outbox without shards. It fails unless the slot
+-- serves the outbox, so that the relay's functions cannot be used to read another table.
+CREATE FUNCTION outbox_served_filter(slot text, outbox regclass) RETURNS text
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  filter CONSTANT text := (
+    SELECT coalesce(served.row_filter, 'true') FROM outbox_home.outbox_served_by(slot) AS served
+    WHERE served.outbox = outbox_served_filter.outbox);
+BEGIN
+  IF filter IS NULL THEN
+    RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state', MESSAGE = format('Slot "%s" does not serve %s.', slot, outbox);
+  END IF;
+  RETURN filter;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_served_filter(text, regclass) IS 'Private: the row filter of a slot''s share of an outbox.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Settles the rows of held events that Kafka has acknowledged, or that an operator has discarded. The caller has deleted
+-- the events from outbox_held. An event that was held without its position is settled by its ID.
+--
+-- Marking a row runs the triggers of its table with the privileges of the calling function's owner. This function therefore
+-- does nothing unless the table is a registered outbox of that owner. It also does nothing for a second slot on the table,
+-- because the registered slot may not have delivered the event.
+CREATE FUNCTION outbox_settle_held(slot text, outbox regclass, positions bigint[], ids uuid[]) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  without_position CONSTANT uuid[] := ARRAY(SELECT id FROM unnest(positions, ids) AS given (position, id) WHERE position IS NULL);
+BEGIN
+  IF NOT EXISTS (SELECT FROM outbox_home.outbox_shards WHERE outbox_table = outbox AND slot_name = slot)
+     OR NOT outbox_home.outbox_is_owned(outbox)
+  THEN
+    RETURN;
+  ELSIF cardinality(without_position) > 0 THEN
+    EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND num_nulls(published_at) = 1', outbox)
+    USING without_position;
+  END IF;
+  PERFORM outbox_home.outbox_settle_rows(outbox, array_agg(position), array_agg(id))
+  FROM unnest(positions, ids) AS given (position, id) WHERE position IS NOT NULL HAVING count(*) > 0;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_settle_held(text, regclass, bigint[], uuid[]) IS
+  'Private: marks the rows of held events that were delivered or discarded.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Settles the rows of delivered events, which means that it marks them as published. "positions" and "ids" are parallel
+-- arrays. A row must match both, because an event ID can be used again once the earlier row is gone. A row that cannot be
+-- marked is recorded in outbox_unsettled.
+CREATE FUNCTION outbox_settle_rows(outbox regclass, positions bigint[], ids uuid[]) RETURNS void
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  INSERT INTO outbox_home.outbox_unsettled (outbox_table, position, id, reason)
+  SELECT outbox, row_position, row_id, reason FROM outbox_home.outbox_try_settling(outbox, positions, ids)
+  ON CONFLICT DO NOTHING
+$function$;
+
+COMMENT ON FUNCTION outbox_settle_rows(regclass, bigint[], uuid[]) IS
+  'Private: marks the given pending rows as published, and records those that stay pending.';
+
+-- Marks the given rows as published, and returns those that stay pending, with the reason. It leaves out the rows of held
+-- events, because those events have not reached Kafka.
+--
+-- The function first looks for the rows, and runs the UPDATE only if it has found one. An UPDATE would run the user's
+-- statement triggers even if it changed no row. If a statement fails, the rows count as kept, and the reason has only the
+-- SQLSTATE, because a trigger's message could quote a payload.
+--
+-- The connector makes deferred triggers immediate before its call. This function must not do that, because the caller's own
+-- deferred triggers would then run with the owner's privileges.
+CREATE FUNCTION outbox_try_settling(outbox regclass, positions bigint[], ids uuid[])
+RETURNS TABLE (row_position bigint, row_id uuid, reason text)
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  -- IS TRUE keeps the planner from choosing a join, whose plan could read all pending rows.
+  is_given CONSTANT text :=
+    'published_at IS NULL AND position = ANY ($1) AND ((position, id) IN (SELECT * FROM unnest($1, $2))) IS TRUE';
+  find CONSTANT text := format(
+    'SELECT array_agg(position), array_agg(id) FROM %s AS event WHERE %s AND NOT %s',
+    outbox, is_given, outbox_home.outbox_held_condition(outbox));
+BEGIN
+  BEGIN
+    EXECUTE find INTO positions, ids USING positions, ids;
+    IF positions IS NULL THEN
+      RETURN;
+    END IF;
+    PERFORM set_config('outbox.marking', 'on', true);
+    EXECUTE format(
+      'UPDATE %1$s SET published_at = clock_timestamp()
+       WHERE published_at IS NULL AND position = ANY (ARRAY(SELECT position FROM %1$s WHERE %2$s FOR NO KEY UPDATE SKIP LOCKED))
+         AND ((position, id) IN (SELECT * FROM unnest($1, $2))) IS TRUE', outbox, is_given)
+    USING positions, ids;
+    PERFORM set_config('outbox.marking', '', true);
+    EXECUTE find INTO positions, ids USING positions, ids;
+    reason := 'a trigger, a rule or a row lock has kept them';
+  EXCEPTION WHEN OTHERS THEN
+    reason := format('marking them has failed with SQLSTATE %s', SQLSTATE);
+  END;
+  RETURN QUERY SELECT kept.*, reason FROM unnest(positions, ids) AS kept;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_try_settling(regclass, bigint[], uuid[]) IS 'Private: part of outbox_settle_rows.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Returns an SQL condition that is true if a row waits for the CDC relay. Such a row is pending, its event is not held, and
+-- Kafka is not known to have acknowledged it. The row must have the alias "event".
+CREATE FUNCTION outbox_waiting_condition(outbox regclass) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT format(
+    '(event.published_at IS NULL AND NOT %s AND NOT EXISTS (
+       SELECT FROM %s AS sent WHERE (sent.outbox_table, sent.position, sent.id) = (%s::oid::regclass, event.position, event.id) OFFSET 0))',
+    outbox_home.outbox_held_condition(outbox), $name$outbox_home.outbox_unsettled$name$, outbox::oid)
+$function$;
+
+COMMENT ON FUNCTION outbox_waiting_condition(regclass) IS 'Private: an SQL condition for the rows that the CDC relay still has to send.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- Prepares an outbox for the polling relay by creating the table <outbox>_parked, and returns that table. If the table
 -- already exists, the function only returns it. The relay uses the table to track the events that it could not publish. The
 -- table gets the same schema and owner as the outbox. The installation calls this function, and an administrator can call
@@ -11328,7 +12073,7 @@ EXECUTE pg_catalog.replace($source$
 --
 -- 1. It deletes the events' entries from <outbox>_parked, which the polling relay uses, and from outbox_held, which the CDC
 --    relay uses. A transient event has no row in the outbox, so the event is then gone.
--- 2. It marks the events that do have a row in the outbox as published.
+-- 2. It marks the events that do have a row in the outbox as published. For held events, outbox_resolve_held does that.
 -- 3. It prunes outbox_discarded. An entry is no longer needed once the cleanup of old events has deleted its event from the
 --    outbox.
 -- 4. It records the IDs of the discarded events in outbox_discarded.
@@ -11357,6 +12102,7 @@ BEGIN
       'WITH discarded AS (DELETE FROM %s WHERE event_id = ANY ($1) AND state = ''parked'' RETURNING event_id)
        SELECT ARRAY(TABLE discarded)', parked)
     INTO STRICT discarded USING event_ids;
+    EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND published_at IS NULL', outbox) USING discarded;
   END IF;
   IF pg_relation_size($name$outbox_home.outbox_held$name$) > 0 THEN
     discarded := discarded || outbox_home.outbox_resolve_held(outbox, event_ids, true);
@@ -11370,7 +12116,6 @@ BEGIN
       HINT = format('Look for it in %s: only events in state parked can be discarded. Nothing has been changed.', coalesce(parked, $name$outbox_home.outbox_held$name$));
   END IF;
 
-  EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND published_at IS NULL', outbox) USING discarded;
   -- Released versions of admin/1_roles.sql grant nothing on outbox_discarded.
   IF has_table_privilege($name$outbox_home.outbox_discarded$name$, 'INSERT') THEN
     -- Cleanup has deleted these events since.
@@ -13957,7 +14702,8 @@ BEGIN
   PERFORM outbox_home.outbox_replay_check_payloads(outbox, ids);
 
   added := jsonb_strip_nulls(jsonb_build_object('outboxReplayId', replay.id, 'outboxReplayFor', replay.for_consumer));
-  IF (outbox_home.outbox_entry(outbox)).relay = 'polling' THEN
+  -- A relay that heals would take a reinserted row for one that it has already read from the table.
+  IF (outbox_home.outbox_entry(outbox)).relay = 'polling' OR current_setting('outbox.test_healing', true) = 'on' THEN
     handed_over := outbox_home.outbox_replay_as_copies(outbox, ids, times, added);
   ELSE
     handed_over := outbox_home.outbox_replay_through_slot(outbox, ids, times, added);
@@ -14119,7 +14865,10 @@ AS $function$
 DECLARE
   outbox CONSTANT regclass := NEW.outbox_table;
   entry outbox_home.outbox_registry;
-  unmarked record;
+  positions bigint[];
+  ids uuid[];
+  times timestamptz[];
+  aggregate_ids text[];
 BEGIN
   -- The first call of a transaction takes all rows.
   IF NOT EXISTS (SELECT FROM outbox_home.outbox_unmarked WHERE outbox_table = outbox AND position = NEW.position AND id = NEW.id) THEN
@@ -14132,16 +14881,23 @@ BEGIN
      FROM noted, LATERAL (
        SELECT aggregate_id, published_at FROM %s WHERE (id, created_at, position) = (noted.id, noted.created_at, noted.position) OFFSET 0) AS event
      WHERE published_at IS NULL', $name$outbox_home.outbox_unmarked$name$, outbox)
-  INTO unmarked USING outbox;
+  INTO positions, ids, times, aggregate_ids USING outbox;
 
-  IF outbox_home.outbox_replay_obstacle(outbox) IS NULL THEN
+  IF current_setting('outbox.test_healing', true) = 'on' THEN
+    -- A relay that heals would take a reinserted row for one that it has already read from the table.
+    PERFORM outbox_home.outbox_replay_as_copies(
+      outbox, array_agg(id ORDER BY position), array_agg(created_at ORDER BY position),
+      jsonb_build_object('outboxReplayId', outbox_home.outbox_uuidv7()))
+    FROM unnest(positions, ids, times) AS given (position, id, created_at);
+    EXECUTE format('UPDATE %s SET published_at = now() WHERE id = ANY ($1) AND published_at IS NULL', outbox) USING ids;
+  ELSIF outbox_home.outbox_replay_obstacle(outbox) IS NULL THEN
     PERFORM outbox_home.outbox_replay_through_slot(
-      outbox, unmarked.ids, unmarked.times, jsonb_build_object('outboxReplayId', outbox_home.outbox_uuidv7()));
+      outbox, ids, times, jsonb_build_object('outboxReplayId', outbox_home.outbox_uuidv7()));
     -- outbox_mark_published marks the others once the slot has confirmed this commit, but never a row that is older than the slot.
     EXECUTE format('UPDATE %s SET published_at = now() WHERE id = ANY ($1) AND published_at IS NULL AND position <= $2', outbox)
-    USING unmarked.ids, outbox_home.outbox_baseline(outbox, entry.slot_name::name, entry.publication_name::name, entry.shards);
+    USING ids, outbox_home.outbox_baseline(outbox, entry.slot_name::name, entry.publication_name::name, entry.shards);
   ELSIF entry.relay <> 'unknown' THEN
-    PERFORM outbox_home.outbox_flag_fallback(outbox, unmarked.positions, unmarked.ids, unmarked.aggregate_ids, true);
+    PERFORM outbox_home.outbox_flag_fallback(outbox, positions, ids, aggregate_ids, true);
   END IF;
   RETURN NULL;
 END
@@ -14682,7 +15438,8 @@ EXECUTE pg_catalog.replace($source$
 --    can change between the two calls. If the second call finds no problem, its newer result counts, and the code from the
 --    first call is ignored.
 -- 4. Whether the CDC relay's publications include the heartbeat table.
--- 5. Whether the outbox contains missed rows, which are unpublished rows that the relay never read from the slot.
+-- 5. Whether the CDC relay has been unable to mark a delivered row for more than a minute.
+-- 6. Whether the outbox contains missed rows, which are unpublished rows that the relay never read from the slot.
 --
 -- A problem of step 3 is reported only if the outbox is in use, which means that it has unpublished rows, has a CDC relay
 -- or is listed in a publication. The reason is that the migrations always create the table "outbox", even in a database
@@ -14696,6 +15453,7 @@ DECLARE
   obstacle text;
   is_used boolean;
   examined record;
+  unsettled outbox_home.outbox_unsettled;
 BEGIN
   SELECT * INTO code, message FROM outbox_home.outbox_adoption_problem(outbox);
   IF code IS NOT NULL THEN
@@ -14719,6 +15477,7 @@ BEGIN
     RETURN;
   END IF;
 
+  SELECT * INTO unsettled FROM outbox_home.outbox_unsettled WHERE outbox_table = outbox ORDER BY position LIMIT 1;
   -- Slots are not transactional, so the two calls can disagree. The second one is the newer.
   SELECT checked, outbox_home.outbox_shard_obstacle(outbox, slot_name, publication_name, row_filter) INTO code, obstacle
   FROM outbox_home.outbox_shards, outbox_home.outbox_slot_check(outbox, slot_name, publication_name, row_filter) AS checked
@@ -14735,6 +15494,11 @@ BEGIN
   THEN
     code := 'heartbeat_unpublished';
     message := format('The connector of %s cannot run, because its publication lacks outbox_heartbeat. Run admin/2_publication.sql.', outbox);
+  ELSIF unsettled.acknowledged_at < now() - interval '1 minute' THEN
+    code := 'rows_unsettled';
+    message := format(
+      'Rows of %s stay unpublished although Kafka has their events, because %s. The connector does not send them again, and marks them once its UPDATE of published_at succeeds. Check the table''s triggers, rules and locks.',
+      outbox, unsettled.reason);
   ELSE
     code := 'rows_missed';
     SELECT * INTO examined FROM outbox_home.outbox_check_missed(outbox, false);
@@ -15240,7 +16004,7 @@ COMMENT ON COLUMN outbox_status.last_publish_error IS 'The cause of the latest p
 COMMENT ON COLUMN outbox_status.quarantined_events IS
   'Events quarantined since outbox_clear_quarantine was last called. A redelivered event counts again.';
 COMMENT ON COLUMN outbox_status.problem_code IS
-  'The kind of problem, for programs; NULL if there is none. Later versions may add codes. One of not_owned, adoption_unfinished, adoption_trigger_missing, adoption_table_replaced, adoption_table_changed, adoption_updates_held, adoption_nothing_waiting, relay_switching, polled_with_slot, slot_retired, slot_missing, slot_temporary, slot_plugin, slot_invalidated, slot_incomplete, slot_in_repair, slot_undecodable, slot_unproven, publication_missing, publication_name, publication_filter, publication_incomplete, publication_unread, heartbeat_unpublished, probe_lost, rows_missed, held_stranded, topic_held, topic_denied, topic_missing and topic_unavailable.';
+  'The kind of problem, for programs; NULL if there is none. Later versions may add codes. One of not_owned, adoption_unfinished, adoption_trigger_missing, adoption_table_replaced, adoption_table_changed, adoption_updates_held, adoption_nothing_waiting, relay_switching, polled_with_slot, slot_retired, slot_missing, slot_temporary, slot_plugin, slot_invalidated, slot_incomplete, slot_in_repair, slot_undecodable, slot_unproven, publication_missing, publication_name, publication_filter, publication_incomplete, publication_unread, heartbeat_unpublished, probe_lost, rows_unsettled, rows_missed, held_stranded, topic_held, topic_denied, topic_missing and topic_unavailable.';
 COMMENT ON COLUMN outbox_status.fallback_rows_estimated IS
   'Whether fallback_rows is an estimate, which it is above 10,000. Zero always means none.';
 COMMENT ON COLUMN outbox_status.parked_events_estimated IS 'Whether parked_events is an estimate, which it is above 10,000 under CDC.';
@@ -15377,7 +16141,7 @@ SELECT outbox_merge_constraints();
 SELECT outbox_keep_pages('outbox'::regclass);
 SELECT outbox_keep_pages(kept::pg_catalog.regclass) FROM pg_catalog.unnest(ARRAY[
   'outbox_copies', 'outbox_heartbeat', 'outbox_bookmarks', 'outbox_held_discards', 'outbox_unmarked', 'outbox_copying',
-  'outbox_slots', 'outbox_reads', 'outbox_marks', 'outbox_relay_topics', 'outbox_spills']) AS kept;
+  'outbox_slots', 'outbox_reads', 'outbox_marks', 'outbox_relay_topics', 'outbox_spills', 'outbox_baselines', 'outbox_unsettled']) AS kept;
 $source$, 'outbox_home', home);
 
 PERFORM pg_catalog.set_config('check_function_bodies', checks_bodies, true);

@@ -12,7 +12,8 @@
 --    read_from. Every earlier event that has a safety copy (a backup in the table outbox_copies) will therefore be restored
 --    as a fallback row.
 -- 3. It deletes the outbox's row in outbox_marks. Housekeeping uses that row to determine which RETAINED events the slot
---    has seen. Without the row, every event that is not marked as published counts as missed.
+--    has seen. Without the row, every event that is not marked as published counts as missed. For the same reason,
+--    it makes the outbox's baseline in outbox_baselines infinite.
 -- 4. It sets outbox_reads.lost_lsn, which makes writers store fallback rows until a later row or probe has arrived through
 --    the slot.
 CREATE FUNCTION outbox_cdc_probe_lost(slot text, outbox regclass, since text) RETURNS void
@@ -28,6 +29,7 @@ BEGIN
     SELECT FROM outbox_home.outbox_reads WHERE slot_name = slot AND outbox_table = outbox AND lost_lsn IS NOT NULL));
   UPDATE outbox_home.outbox_copying SET read_from = pg_current_wal_insert_lsn() WHERE slot_name = slot;
   DELETE FROM outbox_home.outbox_marks WHERE outbox_table = outbox;
+  UPDATE outbox_home.outbox_baselines SET baseline = NULL, history_until = NULL WHERE slot_name = slot AND outbox_table = outbox;
   INSERT INTO outbox_home.outbox_reads (slot_name, outbox_table, relay_lsn, read_lsn, lost_lsn)
   SELECT slot, outbox, relay_lsn, '0/0', pg_current_wal_insert_lsn() FROM outbox_home.outbox_slots WHERE slot_name = slot
   ON CONFLICT (slot_name, outbox_table) DO UPDATE SET relay_lsn = excluded.relay_lsn, lost_lsn = excluded.lost_lsn;

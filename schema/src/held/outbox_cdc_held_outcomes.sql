@@ -17,11 +17,6 @@
 -- - If the event was already parked, the failed attempt was an automatic retry by the relay. holds_topic keeps its value.
 -- - If the event was not parked yet, holds_topic becomes true only if another parked event of the same topic was refused
 --   within the last ten minutes.
---
--- Marking a retained row as published runs the triggers of the row's table. The function is SECURITY DEFINER, so those
--- triggers run with the privileges of the function's owner. The triggers of an arbitrary table must not get those
--- privileges. The function therefore marks a row only if the table is a registered outbox, and the function's owner has the
--- privileges of the table's owner.
 CREATE FUNCTION outbox_cdc_held_outcomes(slot text, places bigint[], outcomes text[], topics text[], reasons text[]) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -49,13 +44,10 @@ BEGIN
     WITH deleted AS (
       DELETE FROM outbox_home.outbox_held
       WHERE slot_name = slot AND place = ANY (ARRAY(SELECT place FROM unnest(places, outcomes) AS given (place, outcome) WHERE outcome = 'delivered'))
-      RETURNING outbox_table, event_id)
-    SELECT outbox_table, array_agg(event_id) AS ids FROM deleted GROUP BY outbox_table
+      RETURNING outbox_table, row_position, event_id)
+    SELECT outbox_table, array_agg(row_position) AS positions, array_agg(event_id) AS ids FROM deleted GROUP BY outbox_table
   LOOP
-    -- The triggers of any other table would run with this function's privileges.
-    IF outbox_home.outbox_entry(sent.outbox_table) IS DISTINCT FROM NULL AND outbox_home.outbox_is_owned(sent.outbox_table) THEN
-      EXECUTE format('UPDATE %s SET published_at = now() WHERE id = ANY ($1) AND num_nulls(published_at) = 1', sent.outbox_table) USING sent.ids;
-    END IF;
+    PERFORM outbox_home.outbox_settle_held(slot, sent.outbox_table, sent.positions, sent.ids);
   END LOOP;
 END
 $function$;

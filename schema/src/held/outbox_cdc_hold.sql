@@ -66,24 +66,26 @@ BEGIN
     SELECT event.*, named.outbox, place_before + event.ordinality AS new_place,
            (SELECT place FROM outbox_home.outbox_held AS held
             WHERE held.event_id = event.id AND held.slot_name || '' = slot AND (held.aggregate_hash = event.hash) IS TRUE
-              AND CASE WHEN event.lsn IS NULL THEN held.outbox_table = named.outbox ELSE held.lsn = event.lsn END LIMIT 1) AS old_place
+              AND CASE WHEN event.lsn IS NULL THEN held.outbox_table = named.outbox ELSE held.lsn = event.lsn END
+              AND coalesce(held.row_position = event.position, true) LIMIT 1) AS old_place
     FROM ROWS FROM (jsonb_to_recordset(events) AS (
       id uuid, table_name text, lsn pg_lsn, micros bigint, hash bigint, topic text, state text, reason text,
-      names text[], types text[], texts text[], unless_discarded boolean)) WITH ORDINALITY AS event,
+      names text[], types text[], texts text[], unless_discarded boolean, position bigint)) WITH ORDINALITY AS event,
     LATERAL (SELECT coalesce(min(outbox_table)::regclass, default_outbox) FROM outboxes WHERE outboxes.table_name = event.table_name) AS named (outbox)),
   moved AS (
     UPDATE outbox_home.outbox_held AS held
-    SET place = given.new_place, lsn = given.lsn, stored_lsn = CASE WHEN given.lsn IS NULL THEN outbox_home.outbox_wal_end() END FROM given
+    SET place = given.new_place, lsn = given.lsn, row_position = given.position,
+        stored_lsn = CASE WHEN given.lsn IS NULL THEN outbox_home.outbox_wal_end() END FROM given
     WHERE given.old_place IS NOT NULL AND (held.slot_name, held.place) = (slot, given.old_place) AND held.lsn IS NOT NULL AND NOT EXISTS (
       SELECT FROM outbox_home.outbox_held AS later
-      WHERE later.lsn IS NULL AND later.aggregate_hash = held.aggregate_hash AND later.slot_name || '' = slot
+      WHERE later.lsn IS NULL AND later.row_position IS NULL AND later.aggregate_hash = held.aggregate_hash AND later.slot_name || '' = slot
         AND later.place > held.place AND later.place <= inherited OFFSET 0))
   INSERT INTO outbox_home.outbox_held (
     slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts,
-    column_names, column_types, column_texts, bytes, stored_lsn)
+    column_names, column_types, column_texts, bytes, stored_lsn, row_position)
   SELECT slot, new_place, outbox, id, lsn, least(now(), to_timestamp(micros / 1e6)), hash, topic, state, reason, (state = 'parked')::integer,
          names, types, texts, (SELECT coalesce(sum(octet_length(value)), 0) FROM unnest(texts) AS value),
-         CASE WHEN lsn IS NULL THEN outbox_home.outbox_wal_end() END
+         CASE WHEN lsn IS NULL THEN outbox_home.outbox_wal_end() END, position
   FROM given
   WHERE old_place IS NULL
     -- An operator can have discarded the event since the relay looked. Relays before 0.8.0 never look, and must be able to
@@ -95,6 +97,8 @@ BEGIN
           WHEN discard.fallback_of IS NULL THEN given.lsn = discard.lsn
           WHEN discard.fallback_of <> given.outbox THEN false
           WHEN given.lsn IS NOT NULL THEN given.lsn < discard.lsn
+          -- A discard settles its row, so a pending row that the relay has read from the table is another event.
+          WHEN given.position IS NOT NULL THEN false
           -- The discard has deleted the flag of a fallback row that the relay had already read. A replay has a new flag.
           ELSE NOT EXISTS (SELECT FROM outbox_home.outbox_fallback AS flag WHERE flag.outbox_table = given.outbox AND flag.id = given.id)
         END);

@@ -14,8 +14,9 @@
 --    held events again. This update comes first so that the tables are locked in the same order as in outbox_cdc_hold, the
 --    function with which the relay stores events.
 -- 2. It discards or releases ("resolves") the events. An event that waits for its topic is resolved only if event_ids
---    contains its ID. If "discard" is true, the function deletes the events. It records them in outbox_held_discards, so
---    that the relay omits them if the slot redelivers them. If "discard" is false, the function changes the events' state
+--    contains its ID. If "discard" is true, the function deletes the events, and marks their rows. It records them in
+--    outbox_held_discards, so that the relay omits them if the slot redelivers them.
+--    If "discard" is false, the function changes the events' state
 --    to 'queued'. In that case, event_ids can be NULL to release all parked events.
 -- 3. It calls outbox_delete_repeats. The relay may have read a discarded or corrected event from a row of the outbox table
 --    instead of from the slot. That row could still be waiting to be sent, and outbox_delete_repeats keeps the relay from
@@ -29,6 +30,8 @@ AS $function$
 DECLARE
   stopped CONSTANT text[] := '{parked, topic_denied, topic_missing}';
   resolved uuid[];
+  positions bigint[];
+  slots text[];
 BEGIN
   -- First, as in outbox_cdc_hold. The relay reads all its held events again when it sees the new number.
   UPDATE outbox_home.outbox_held_slots SET operator_changes = operator_changes + 1
@@ -37,12 +40,14 @@ BEGIN
   IF discard THEN
     WITH discarded AS (
       DELETE FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped) AND event_id = ANY (event_ids)
-      RETURNING slot_name, lsn, stored_lsn, event_id),
+      RETURNING slot_name, lsn, stored_lsn, event_id, row_position),
     remembered AS (
       INSERT INTO outbox_home.outbox_held_discards
       SELECT slot_name, coalesce(lsn, stored_lsn), event_id, CASE WHEN lsn IS NULL THEN outbox END FROM discarded
       WHERE coalesce(lsn, stored_lsn) IS NOT NULL ON CONFLICT DO NOTHING)
-    SELECT ARRAY(SELECT event_id FROM discarded) INTO resolved;
+    SELECT coalesce(array_agg(event_id), '{}'), array_agg(row_position), array_agg(slot_name) INTO resolved, positions, slots FROM discarded;
+    PERFORM outbox_home.outbox_settle_held(slot, outbox, array_agg(position), array_agg(id))
+    FROM unnest(slots, positions, resolved) AS discarded (slot, position, id) GROUP BY slot;
   ELSE
     WITH released AS (
       UPDATE outbox_home.outbox_held SET state = 'queued', reason = NULL, attempts = 0, is_refused = (is_refused OR reason = 'dropped-after-probe') IS TRUE, holds_topic = false

@@ -15,6 +15,9 @@
 -- - stored_lsn is set only for a fallback row. It is the end of the WAL at the time when the relay stored the event here.
 --   The insert of the fallback row into the outbox table is in the WAL too, so the slot may deliver the same event a second
 --   time. This duplicate, "the slot's copy", can be recognized because its LSN is before stored_lsn.
+-- - row_position is the position of the event's row in the outbox, which stays pending while the event is held. It is NULL
+--   for a fallback row, and if the publication lacks that column. An event with a row_position but no lsn was read from
+--   the table because of its baseline (see outbox_baselines), and is not a fallback row.
 -- - aggregate_hash is a hash of the aggregate type and ID. It does not change if an operator corrects those values. Events
 --   with the same hash are sent in the order of place.
 -- - is_refused is true if the event has caused the Kafka Connect task to fail, through an error in Kafka, an SMT or a
@@ -54,6 +57,7 @@ CREATE TABLE outbox_held (
   relation bytea,
   change bytea,
   stored_lsn pg_lsn,
+  row_position bigint,
   PRIMARY KEY (slot_name, place)
 );
 

@@ -13,7 +13,7 @@
 --
 -- 1. It deletes the events' entries from <outbox>_parked, which the polling relay uses, and from outbox_held, which the CDC
 --    relay uses. A transient event has no row in the outbox, so the event is then gone.
--- 2. It marks the events that do have a row in the outbox as published.
+-- 2. It marks the events that do have a row in the outbox as published. For held events, outbox_resolve_held does that.
 -- 3. It prunes outbox_discarded. An entry is no longer needed once the cleanup of old events has deleted its event from the
 --    outbox.
 -- 4. It records the IDs of the discarded events in outbox_discarded.
@@ -42,6 +42,7 @@ BEGIN
       'WITH discarded AS (DELETE FROM %s WHERE event_id = ANY ($1) AND state = ''parked'' RETURNING event_id)
        SELECT ARRAY(TABLE discarded)', parked)
     INTO STRICT discarded USING event_ids;
+    EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND published_at IS NULL', outbox) USING discarded;
   END IF;
   IF pg_relation_size($name$outbox_home.outbox_held$name$) > 0 THEN
     discarded := discarded || outbox_home.outbox_resolve_held(outbox, event_ids, true);
@@ -55,7 +56,6 @@ BEGIN
       HINT = format('Look for it in %s: only events in state parked can be discarded. Nothing has been changed.', coalesce(parked, $name$outbox_home.outbox_held$name$));
   END IF;
 
-  EXECUTE format('UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND published_at IS NULL', outbox) USING discarded;
   -- Released versions of admin/1_roles.sql grant nothing on outbox_discarded.
   IF has_table_privilege($name$outbox_home.outbox_discarded$name$, 'INSERT') THEN
     -- Cleanup has deleted these events since.

@@ -39,7 +39,8 @@ BEGIN
   PERFORM outbox_home.outbox_replay_check_payloads(outbox, ids);
 
   added := jsonb_strip_nulls(jsonb_build_object('outboxReplayId', replay.id, 'outboxReplayFor', replay.for_consumer));
-  IF (outbox_home.outbox_entry(outbox)).relay = 'polling' THEN
+  -- A relay that heals would take a reinserted row for one that it has already read from the table.
+  IF (outbox_home.outbox_entry(outbox)).relay = 'polling' OR current_setting('outbox.test_healing', true) = 'on' THEN
     handed_over := outbox_home.outbox_replay_as_copies(outbox, ids, times, added);
   ELSE
     handed_over := outbox_home.outbox_replay_through_slot(outbox, ids, times, added);

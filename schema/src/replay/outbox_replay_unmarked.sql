@@ -25,7 +25,10 @@ AS $function$
 DECLARE
   outbox CONSTANT regclass := NEW.outbox_table;
   entry outbox_home.outbox_registry;
-  unmarked record;
+  positions bigint[];
+  ids uuid[];
+  times timestamptz[];
+  aggregate_ids text[];
 BEGIN
   -- The first call of a transaction takes all rows.
   IF NOT EXISTS (SELECT FROM outbox_home.outbox_unmarked WHERE outbox_table = outbox AND position = NEW.position AND id = NEW.id) THEN
@@ -38,16 +41,23 @@ BEGIN
      FROM noted, LATERAL (
        SELECT aggregate_id, published_at FROM %s WHERE (id, created_at, position) = (noted.id, noted.created_at, noted.position) OFFSET 0) AS event
      WHERE published_at IS NULL', $name$outbox_home.outbox_unmarked$name$, outbox)
-  INTO unmarked USING outbox;
+  INTO positions, ids, times, aggregate_ids USING outbox;
 
-  IF outbox_home.outbox_replay_obstacle(outbox) IS NULL THEN
+  IF current_setting('outbox.test_healing', true) = 'on' THEN
+    -- A relay that heals would take a reinserted row for one that it has already read from the table.
+    PERFORM outbox_home.outbox_replay_as_copies(
+      outbox, array_agg(id ORDER BY position), array_agg(created_at ORDER BY position),
+      jsonb_build_object('outboxReplayId', outbox_home.outbox_uuidv7()))
+    FROM unnest(positions, ids, times) AS given (position, id, created_at);
+    EXECUTE format('UPDATE %s SET published_at = now() WHERE id = ANY ($1) AND published_at IS NULL', outbox) USING ids;
+  ELSIF outbox_home.outbox_replay_obstacle(outbox) IS NULL THEN
     PERFORM outbox_home.outbox_replay_through_slot(
-      outbox, unmarked.ids, unmarked.times, jsonb_build_object('outboxReplayId', outbox_home.outbox_uuidv7()));
+      outbox, ids, times, jsonb_build_object('outboxReplayId', outbox_home.outbox_uuidv7()));
     -- outbox_mark_published marks the others once the slot has confirmed this commit, but never a row that is older than the slot.
     EXECUTE format('UPDATE %s SET published_at = now() WHERE id = ANY ($1) AND published_at IS NULL AND position <= $2', outbox)
-    USING unmarked.ids, outbox_home.outbox_baseline(outbox, entry.slot_name::name, entry.publication_name::name, entry.shards);
+    USING ids, outbox_home.outbox_baseline(outbox, entry.slot_name::name, entry.publication_name::name, entry.shards);
   ELSIF entry.relay <> 'unknown' THEN
-    PERFORM outbox_home.outbox_flag_fallback(outbox, unmarked.positions, unmarked.ids, unmarked.aggregate_ids, true);
+    PERFORM outbox_home.outbox_flag_fallback(outbox, positions, ids, aggregate_ids, true);
   END IF;
   RETURN NULL;
 END

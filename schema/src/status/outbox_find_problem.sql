@@ -9,7 +9,8 @@
 --    can change between the two calls. If the second call finds no problem, its newer result counts, and the code from the
 --    first call is ignored.
 -- 4. Whether the CDC relay's publications include the heartbeat table.
--- 5. Whether the outbox contains missed rows, which are unpublished rows that the relay never read from the slot.
+-- 5. Whether the CDC relay has been unable to mark a delivered row for more than a minute.
+-- 6. Whether the outbox contains missed rows, which are unpublished rows that the relay never read from the slot.
 --
 -- A problem of step 3 is reported only if the outbox is in use, which means that it has unpublished rows, has a CDC relay
 -- or is listed in a publication. The reason is that the migrations always create the table "outbox", even in a database
@@ -23,6 +24,7 @@ DECLARE
   obstacle text;
   is_used boolean;
   examined record;
+  unsettled outbox_home.outbox_unsettled;
 BEGIN
   SELECT * INTO code, message FROM outbox_home.outbox_adoption_problem(outbox);
   IF code IS NOT NULL THEN
@@ -46,6 +48,7 @@ BEGIN
     RETURN;
   END IF;
 
+  SELECT * INTO unsettled FROM outbox_home.outbox_unsettled WHERE outbox_table = outbox ORDER BY position LIMIT 1;
   -- Slots are not transactional, so the two calls can disagree. The second one is the newer.
   SELECT checked, outbox_home.outbox_shard_obstacle(outbox, slot_name, publication_name, row_filter) INTO code, obstacle
   FROM outbox_home.outbox_shards, outbox_home.outbox_slot_check(outbox, slot_name, publication_name, row_filter) AS checked
@@ -62,6 +65,11 @@ BEGIN
   THEN
     code := 'heartbeat_unpublished';
     message := format('The connector of %s cannot run, because its publication lacks outbox_heartbeat. Run admin/2_publication.sql.', outbox);
+  ELSIF unsettled.acknowledged_at < now() - interval '1 minute' THEN
+    code := 'rows_unsettled';
+    message := format(
+      'Rows of %s stay unpublished although Kafka has their events, because %s. The connector does not send them again, and marks them once its UPDATE of published_at succeeds. Check the table''s triggers, rules and locks.',
+      outbox, unsettled.reason);
   ELSE
     code := 'rows_missed';
     SELECT * INTO examined FROM outbox_home.outbox_check_missed(outbox, false);

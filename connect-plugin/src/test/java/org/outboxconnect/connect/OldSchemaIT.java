@@ -33,7 +33,7 @@ class OldSchemaIT {
   @Test
   void should_stream_nothing_and_name_the_command() throws Exception {
     try (CdcDatabase database = new CdcDatabase()) {
-      database.run(STATE_VERSION.formatted(31), "SELECT outbox_write('order', 'a', 'Placed', '1')");
+      database.run(STATE_VERSION.formatted(34), "SELECT outbox_write('order', 'a', 'Placed', '1')");
 
       try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
         assertThatThrownBy(() -> task.await(1)).hasMessageContaining("run outboxctl install");

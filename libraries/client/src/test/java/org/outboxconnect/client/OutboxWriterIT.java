@@ -73,7 +73,7 @@ class OutboxWriterIT {
       connection.commit();
     }
 
-    assertThat(decoded())
+    assertThat(decoded().stream().map(columns -> columns.subList(0, 6))) // without the position
         .containsExactly(
             List.of(
                 event.id().toString(),

@@ -30,7 +30,7 @@ final class CdcSimulation {
   private static final int SMT_OUTAGE_SEEDS = 4;
 
   private static final int STEPS_WITH_FAULTS = 1_500;
-  private static final int MAX_STEPS_TO_DRAIN = 60_000;
+  private static final int MAX_STEPS_TO_DRAIN = 200_000;
 
   private final long seed;
   private final boolean parks;
@@ -72,19 +72,27 @@ final class CdcSimulation {
         "parks: %s, exactly-once: %s, standby: %s, page: %d"
             .formatted(parks, isExactlyOnce, server.standby, pageRows));
     this.writers = new Writers(copies, schedule, ledger, parks);
-    var unused = schedule.chance(85); // keeps the steps of the seeds that tests name
+    server.heals = heals(seed);
     broker.hidesMinInSync = !isExactlyOnce && schedule.chance(30);
     broker.topicWithLowLimit = worker.hasMetrics && schedule.chance(10) ? "invoice" : null;
     broker.changesKeys = schedule.chance(15);
     operator.chooseCopyAfter();
     addWork();
-    if (seed % SLOT_LOSS_SEEDS == 0) {
+    if (server.heals) {
+      addFaultsOfStream();
+    } else if (seed % SLOT_LOSS_SEEDS == 0) {
       addSlotLosses();
     } else if (seed % SLOT_LOSS_SEEDS == SMT_OUTAGE_SEEDS) {
       addSmtOutages();
     } else {
       addFaults();
+      addFaultsOfSafeguards();
     }
+  }
+
+  /** In the odd seeds, every event has a row that stays, and no operator repairs the slot. */
+  static boolean heals(long seed) {
+    return seed % 2 != 0;
   }
 
   static CdcConfig config(boolean parks, boolean isExactlyOnce) {
@@ -191,7 +199,6 @@ final class CdcSimulation {
     inSomeSeeds(30, 2, () -> breakTopic(Access.UNAVAILABLE));
     inSomeSeeds(40, 3, this::stallPartition);
     inSomeSeeds(15, 1, this::denyAllTopics);
-    inSomeSeeds(30, 3, this::lockTable);
     inSomeSeeds(25, 2, worker::loseConnector);
     inSomeSeeds(25, 2, worker::loseMessages);
     inSomeSeeds(30, 3, worker::failRequestedStarts);
@@ -199,16 +206,43 @@ final class CdcSimulation {
     inSomeSeeds(
         30, 2, () -> worker.chain.set(schedule.oneOf(List.of(MemoryChain.Outage.values()))));
     inSomeSeeds(40, 2, schedule.noted("crash the server", server::crash));
-    inSomeSeeds(45, 3, this::startOrInterruptSpill);
-    inSomeSeeds(25, 2, this::spillWhileStandbyIsDown);
-    inSomeSeeds(35, 1, this::loseSlot);
-    inSomeSeeds(50, 5, operator::interruptRecovery);
-    inSomeSeeds(30, 1, operator::chooseCopyAfter);
     inSomeSeeds(20, 3, this::backUpOrRestore);
     inSomeSeeds(
         server.standby == MemoryServer.Standby.NONE ? 0 : 50,
         2,
         () -> replaceServer("promote the standby", server::promoteStandby));
+  }
+
+  private void addFaultsOfSafeguards() {
+    inSomeSeeds(30, 3, this::lockTable);
+    inSomeSeeds(45, 3, this::startOrInterruptSpill);
+    inSomeSeeds(25, 2, this::spillWhileStandbyIsDown);
+    inSomeSeeds(35, 1, this::loseSlot);
+    inSomeSeeds(50, 5, operator::interruptRecovery);
+    inSomeSeeds(30, 1, operator::chooseCopyAfter);
+  }
+
+  /** The faults that keep a row from arriving through the slot, or from being settled. */
+  private void addFaultsOfStream() {
+    StreamFaults faults = new StreamFaults(server, schedule, ledger);
+    sometimes(15, writers::finishCommit);
+    sometimes(6, faults::repair);
+    sometimes(10, worker::runZombie);
+    if (schedule.chance(60)) {
+      addFaults();
+    } else {
+      inSomeSeeds(70, 3, worker::kill);
+    }
+    writers.invisiblePercent = schedule.oneOf(List.of(0, 30, 100));
+    writers.missedPercent = schedule.oneOf(List.of(0, 0, 0, 10));
+    // While a table is locked, the relay sends events without looking for missed rows.
+    inSomeSeeds(writers.missedPercent == 0 ? 30 : 0, 3, this::lockTable);
+    inSomeSeeds(50, 1, faults::loseSlot);
+    inSomeSeeds(40, 1, faults::advanceSlot);
+    inSomeSeeds(40, 2, faults::breakPublication);
+    inSomeSeeds(20, 2, faults::keepRows);
+    inSomeSeeds(30, 2, worker::freeze);
+    inSomeSeeds(3, 1, writers::loadOldRow);
   }
 
   private void inSomeSeeds(int percent, int weight, Runnable fault) {
@@ -392,6 +426,11 @@ final class CdcSimulation {
             this::recover,
             this::continueSpill)
         .forEach(work -> actions.add(new Action(1, work)));
+    if (server.heals) {
+      actions.add(new Action(1, new StreamFaults(server, schedule, ledger)::repair));
+      actions.add(new Action(1, writers::finishCommit));
+      actions.add(new Action(1, writers::endTransaction));
+    }
   }
 
   private boolean isDrained() {
@@ -399,7 +438,17 @@ final class CdcSimulation {
         && !isSpilling() // it holds the slot, and the delay phase would never let it finish
         && !server.hasSlotSkipped()
         && server.tables().areDrained()
+        && (!server.heals || isSettled())
         && ledger.outstanding().isEmpty();
+  }
+
+  /** Whether no row is left, and the relay streams its slot again. */
+  private boolean isSettled() {
+    return server.tables().outbox.isEmpty()
+        && server.tables().unsettled.isEmpty()
+        && server.writers().isEmpty()
+        && server.tables().isPublished
+        && server.slotReader() != null;
   }
 
   private void checkDelays() {

@@ -26,11 +26,9 @@ class CdcSimulationTest {
     assertThat(events).isGreaterThanOrEqualTo(SEEDS);
   }
 
-  /**
-   * A discard during the reading of a fallback row, and a suspect at the head of the held events.
-   */
+  /** A discard during the reading of a fallback row, and a new copy-after beside a missing slot. */
   @ParameterizedTest
-  @ValueSource(longs = {564, 4315, 7009, 8121})
+  @ValueSource(longs = {564, 17432})
   void should_pass_the_rare_seeds_that_have_found_a_fault(long seed) {
     assertThat(new CdcSimulation(seed, Defect.NONE).run().deliveredEvents()).isPositive();
   }

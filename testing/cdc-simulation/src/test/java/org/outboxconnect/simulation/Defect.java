@@ -5,10 +5,12 @@ import java.util.Optional;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.Flag;
 import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.change.RowKey;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
 import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+import org.outboxconnect.connect.internal.cdc.store.PendingStore;
 import org.outboxconnect.connect.internal.cdc.store.SlotStore;
 import org.outboxconnect.connect.internal.cdc.store.SpillStore;
 
@@ -46,7 +48,24 @@ enum Defect {
   GAP_STARTS_AT_AN_UNACKNOWLEDGED_HEARTBEAT("No gap covers"),
   GAP_ENDS_BEFORE_COPYING_STARTS("No gap covers"),
   GAP_ASSUMES_THAT_THE_SETTING_NEVER_CHANGED("No gap covers"),
-  GAP_REPLACES_AN_EARLIER_ONE("No gap covers");
+  GAP_REPLACES_AN_EARLIER_ONE("No gap covers"),
+
+  // The seeds in which the relay heals itself have to catch the remaining defects.
+  SETTLES_BY_THE_ID_ALONE("is settled too early"),
+  SETTLES_A_ROW_WHEN_IT_IS_READ("is settled too early"),
+  SETTLES_A_HELD_ROW("is settled too early"),
+  FORGETS_A_ROW_THAT_IS_NOT_VISIBLE_YET("The sweep has found"),
+  FORGETS_A_ROW_THAT_A_TRIGGER_KEEPS("The sweep has found"),
+  ADVANCES_THE_SLOT_PAST_UNSETTLED_ROWS("The sweep has found"),
+  LEAVES_THE_HELD_EVENTS_UNSORTED("has overtaken"),
+  KEEPS_THE_BASELINE_OF_A_MOVED_SLOT("The sweep has found"),
+  KEEPS_THE_BASELINE_OF_A_CHANGED_PUBLICATION("The sweep has found"),
+  OVERLOOKS_THE_OPEN_WRITERS("has overtaken"),
+  REPEATS_THE_ROWS_OF_THE_TABLE_FROM_THE_SLOT("is sent again"),
+  NEVER_LOOKS_UP_A_GAP("has overtaken"),
+  NEVER_SWEEPS("does not finish"),
+  SENDS_A_ROW_BEFORE_THE_STANDBY_HAS_IT("before the standby has it"),
+  NEVER_CREATES_THE_SLOT("does not finish");
 
   /** Part of the message of the check that has to catch it. Empty if any check may. */
   final String symptom;
@@ -57,6 +76,11 @@ enum Defect {
 
   Defect(String symptom) {
     this.symptom = symptom;
+  }
+
+  /** Whether it shows only in the seeds in which the relay heals itself. */
+  boolean needsHealing() {
+    return compareTo(SETTLES_BY_THE_ID_ALONE) >= 0;
   }
 
   /** The setting that writers follow. */
@@ -80,7 +104,7 @@ enum Defect {
           return List.of();
         }
       }
-      case CONFIRMS_BEFORE_A_HELD_ROW_IS_DURABLE -> {
+      case CONFIRMS_BEFORE_A_HELD_ROW_IS_DURABLE, SENDS_A_ROW_BEFORE_THE_STANDBY_HAS_IT -> {
         if (call.is(SlotStore.class, "standbyBehind")) {
           return Optional.empty();
         }
@@ -179,6 +203,60 @@ enum Defect {
       case REPORTS_A_HEARTBEAT_AS_ACKNOWLEDGED_WHEN_IT_IS_WRITTEN -> {
         if (call.is(CdcStore.class, "writeHeartbeat")) {
           arguments[1] = ((MemoryStore) call.target()).server.micros();
+        }
+      }
+      case SETTLES_A_ROW_WHEN_IT_IS_READ -> {
+        if (call.is(PendingStore.class, "read")) {
+          Object events = call.proceed();
+          RowKey first = ((List<RowKey>) arguments[1]).get(0);
+          ((MemoryPendingStore) call.target())
+              .server.update(tables -> tables.settle(first.id(), first.position()));
+          return events;
+        }
+      }
+      case ADVANCES_THE_SLOT_PAST_UNSETTLED_ROWS -> {
+        if (call.is(SlotStore.class, "contains") && (Boolean) call.proceed()) {
+          MemoryStore store = ((MemorySlotStore) call.target()).store();
+          long lsn = ((Position) arguments[0]).commitLsn();
+          store.pendingRows().recordConfirmation(lsn);
+          store.slot().recordConfirmation(lsn);
+          store.slot().advanceTo(lsn);
+          return true;
+        }
+      }
+      case LEAVES_THE_HELD_EVENTS_UNSORTED -> {
+        if (call.is(HeldStore.class, "sort")) {
+          return null;
+        }
+      }
+      case OVERLOOKS_THE_OPEN_WRITERS -> {
+        if (call.is(PendingStore.class, "writers")) {
+          return new PendingStore.Writers(
+              ((PendingStore.Writers) call.proceed()).lastPosition(), List.of());
+        }
+      }
+      case REPEATS_THE_ROWS_OF_THE_TABLE_FROM_THE_SLOT -> {
+        if (call.is(PendingStore.class, "states")) {
+          return ((List<PendingStore.RowState>) call.proceed())
+              .stream().map(state -> PendingStore.RowState.WAITING).toList();
+        }
+      }
+      case NEVER_LOOKS_UP_A_GAP, NEVER_SWEEPS -> {
+        if (call.is(PendingStore.class, "page")) {
+          Tables.StoredBaseline baseline =
+              ((MemoryPendingStore) call.target()).server.tables().baseline;
+          long until = (Long) arguments[2];
+          boolean isSweep = until == Long.MAX_VALUE;
+          if (baseline != null
+              && until > baseline.position()
+              && isSweep == (this == NEVER_SWEEPS)) {
+            return new PendingStore.Page(List.of(), until);
+          }
+        }
+      }
+      case NEVER_CREATES_THE_SLOT -> {
+        if (call.is(PendingStore.class, "repairSlot")) {
+          return null;
         }
       }
       default -> {} // the others are in the models of outboxctl and the SQL functions

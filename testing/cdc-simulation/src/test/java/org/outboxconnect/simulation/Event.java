@@ -3,13 +3,24 @@ package org.outboxconnect.simulation;
 import java.util.List;
 import java.util.UUID;
 
-/** An event that a simulated service writes. */
-record Event(String id, String aggregateType, String aggregateId, Mode mode, Payload payload) {
+/**
+ * An event that a simulated service writes. Its number is also the position of its row.
+ *
+ * @param id identifies the event in the simulation
+ * @param rowId the ID that the service gives it, which an earlier event can have had
+ */
+record Event(
+    String id, String rowId, String aggregateType, String aggregateId, Mode mode, Payload payload) {
 
   enum Mode {
     TRANSIENT,
     RETAINED,
-    WAL_MESSAGE
+    WAL_MESSAGE,
+    /** A transient row that stays until the relay deletes it. */
+    STAYING;
+
+    static final List<Mode> OF_WRITE_FUNCTIONS = List.of(TRANSIENT, RETAINED, WAL_MESSAGE);
+    static final List<Mode> WITH_ROW = List.of(RETAINED, STAYING);
   }
 
   enum Payload {
@@ -39,7 +50,15 @@ record Event(String id, String aggregateType, String aggregateId, Mode mode, Pay
   static final int GUARD_LIMIT = 4_096;
 
   Event(int number, String aggregateType, String aggregateId, Mode mode, Payload payload) {
-    this(new UUID(0, number).toString(), aggregateType, aggregateId, mode, payload);
+    this(idOf(number), idOf(number), aggregateType, aggregateId, mode, payload);
+  }
+
+  Event withRowId(String reused) {
+    return new Event(id, reused, aggregateType, aggregateId, mode, payload);
+  }
+
+  static String idOf(long number) {
+    return new UUID(0, number).toString();
   }
 
   int number() {

@@ -37,6 +37,10 @@ final class Ledger {
   /** The number of the latest task at each discard that no restore can have undone. */
   private final Map<String, Integer> discardedDuringTask = new HashMap<>();
 
+  /** An older history of the server can have undone the settling of these. */
+  private final Set<Event> mayBeSentAgain = new HashSet<>();
+
+  private boolean hadZombie;
   private int tasks;
   private int duplicates;
   private Tables checkedTables;
@@ -55,7 +59,7 @@ final class Ledger {
       undelivered.put(change.event(), commit.startLsn());
     }
     noteMixedWrites(commit.changes().stream().map(MemoryServer.Change::event).toList());
-    if (server.slot() == null) {
+    if (server.slot() == null && !server.heals) {
       noteLostEvents();
     }
   }
@@ -100,6 +104,17 @@ final class Ledger {
         discardedDuringTask.getOrDefault(id, tasks) == tasks,
         "The discarded event #%d is sent",
         Event.numberOf(id));
+    Event event = eventOf(id);
+    boolean isSettled = server.readFromTable.contains(event) && !server.tables().isPending(event);
+    require(
+        !isSettled || discarded.contains(event) || mayBeSentAgain.contains(event) || hadZombie,
+        "%s is sent again after the table has supplied it",
+        event);
+  }
+
+  /** A frozen task can later send what its successor has sent too. */
+  void taskFroze() {
+    hadZombie = true;
   }
 
   /** Kafka has refused an event while later ones were in flight. */
@@ -111,14 +126,17 @@ final class Ledger {
   void historyChanged() {
     gaps.historyChanged();
     discardedDuringTask.clear();
+    mayBeSentAgain.addAll(everCommitted.values());
     mayRepeat.addAll(everCommitted.values());
     undelivered.values().removeIf(commitLsn -> commitLsn >= server.flushedLsn());
-    if (checkedSlot != null
+    checkedTables = null; // an older history has fewer copies
+    if (server.heals) {
+      return;
+    } else if (checkedSlot != null
         && (server.slot() == null || server.slot().confirmedLsn() > checkedSlot.confirmedLsn())) {
       noteUnfinishedRepeats(checkedSlot.confirmedLsn());
     }
     noteLostEvents();
-    checkedTables = null; // an older history has fewer copies
   }
 
   /**
@@ -165,10 +183,16 @@ final class Ledger {
     if (!delivered.add(event)) {
       duplicates++;
       require(
-          !isExactlyOnce || mayRepeat.contains(event),
+          !isExactlyOnce || mayRepeat.contains(event) || server.readFromTable.contains(event),
           "%s arrived twice under exactly-once",
           event);
     } else if (undelivered.containsKey(event)) {
+      require(
+          !server.heals
+              || server.standby != MemoryServer.Standby.AHEAD_OF_READER
+              || !server.isStandbyBehind(undelivered.get(event) + 1),
+          "%s has arrived before the standby has it",
+          event);
       undelivered.keySet().stream()
           .takeWhile(earlier -> !earlier.equals(event))
           .filter(earlier -> earlier.aggregate().equals(event.aggregate()))
@@ -197,8 +221,15 @@ final class Ledger {
     undelivered.forEach(
         (event, commitLsn) -> {
           boolean isInSlot = server.slot() != null && commitLsn >= server.slot().confirmedLsn();
+          boolean needsRow =
+              Event.Mode.WITH_ROW.contains(event.mode()) && !discarded.contains(event);
           require(
-              isInSlot
+              !needsRow || checkedTables.isPending(event),
+              "The row of %s is settled too early",
+              event);
+          require(
+              server.heals
+                  || isInSlot
                   || stored.contains(event.id())
                   || (isOlderThanSlot(commitLsn) && hasCopy(event))
                   || discarded.contains(event)

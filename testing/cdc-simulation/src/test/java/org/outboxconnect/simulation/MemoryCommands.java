@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.outboxconnect.connect.internal.cdc.store.HeldState;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
@@ -20,7 +21,7 @@ record MemoryCommands(MemoryServer server) {
   }
 
   void retry(String id) {
-    resolve(id, row -> row.in(HeldState.QUEUED));
+    resolve(id, row -> row.in(HeldState.QUEUED), tables -> {});
   }
 
   void correctAndRetry(String id) {
@@ -32,16 +33,18 @@ record MemoryCommands(MemoryServer server) {
           return row.withColumns(
                   new HeldStore.Columns(row.columns().names(), row.columns().types(), texts))
               .in(HeldState.QUEUED);
-        });
+        },
+        tables -> {});
   }
 
   void discard(String id) {
-    replace(id, row -> null);
-    server.update(tables -> tables.outbox.remove(id));
+    List<Tables.HeldRow> rows =
+        stoppedEvents().stream().filter(row -> row.id().equals(id)).toList();
+    replace(id, row -> null, tables -> rows.forEach(row -> tables.settle(id, row.rowPosition())));
   }
 
   /** Resolves an event whose original must not be published any more. */
-  private void replace(String id, UnaryOperator<Tables.HeldRow> change) {
+  private void replace(String id, UnaryOperator<Tables.HeldRow> change, Consumer<Tables> ofRow) {
     List<HeldStore.Discard> discards =
         stoppedEvents().stream().filter(row -> row.id().equals(id)).map(this::discardOf).toList();
     server.update(
@@ -52,13 +55,14 @@ record MemoryCommands(MemoryServer server) {
             MemoryFallbackStore.delete(tables.outbox.get(id).flag(), tables);
           }
         });
-    resolve(id, change);
+    resolve(id, change, ofRow);
   }
 
-  private void resolve(String id, UnaryOperator<Tables.HeldRow> change) {
+  private void resolve(String id, UnaryOperator<Tables.HeldRow> change, Consumer<Tables> ofRow) {
     server.update(
         tables -> {
           tables.operatorChanges++;
+          ofRow.accept(tables);
           tables.held.replaceAll(
               (sequence, row) ->
                   row.id().equals(id) && row.state() != HeldState.QUEUED ? change.apply(row) : row);
@@ -69,7 +73,7 @@ record MemoryCommands(MemoryServer server) {
   }
 
   private HeldStore.Discard discardOf(Tables.HeldRow row) {
-    return row.isFallbackRow()
+    return row.isFromTable()
         ? server.tables().heldFallbackRows.get(row.id())
         : new HeldStore.Discard(row.lsn(), UUID.fromString(row.id()), null);
   }
@@ -78,7 +82,7 @@ record MemoryCommands(MemoryServer server) {
     List<HeldStore.Discard> own =
         tables.discards.stream().filter(discard -> discard.id().toString().equals(id)).toList();
     return row.id().equals(id)
-        && !row.isFallbackRow()
+        && !row.isFromTable()
         && row.state() == HeldState.QUEUED
         && own.stream().anyMatch(discard -> discard.covers(row.lsn(), discard.fallbackOf()))
         && own.stream().noneMatch(discard -> discard.lsn() == row.lsn());

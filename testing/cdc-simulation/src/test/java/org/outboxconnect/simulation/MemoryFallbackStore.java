@@ -1,20 +1,17 @@
 package org.outboxconnect.simulation;
 
-import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
-import org.outboxconnect.connect.internal.cdc.change.Column;
-import org.outboxconnect.connect.internal.cdc.change.ColumnType;
 import org.outboxconnect.connect.internal.cdc.change.Flag;
+import org.outboxconnect.connect.internal.cdc.change.OutboxName;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
 import org.outboxconnect.connect.internal.cdc.store.Moment;
-import org.outboxconnect.postgresql.internal.replication.PgOutput;
+import org.outboxconnect.connect.internal.delivery.policy.Observation;
 
 /** The fallback rows of a {@link MemoryServer}. */
 final class MemoryFallbackStore implements FallbackStore {
@@ -26,11 +23,7 @@ final class MemoryFallbackStore implements FallbackStore {
   MemoryFallbackStore(MemoryStore store) {
     this.store = store;
     this.events = new ChangeEvents(store.config);
-    Map<String, ColumnType> types = new LinkedHashMap<>();
-    ((PgOutput.Relation) PgOutput.parse(ByteBuffer.wrap(Wire.OUTBOX)))
-        .columnTypes()
-        .forEach((name, oid) -> types.put(name, ColumnType.withOid(oid)));
-    this.outbox = events.table("public", "outbox", types, Column.OF_AN_OUTBOX);
+    this.outbox = Wire.outbox(events);
   }
 
   @Override
@@ -40,7 +33,7 @@ final class MemoryFallbackStore implements FallbackStore {
       throw new InactiveSlotException("outbox");
     }
     return new Observation(
-        new Moment(server.endOfWal(), store.schedule.micros(), 0),
+        new Moment(server.endOfWal(), store.schedule.micros(), server.tables().publicationVersion),
         !server.tables().flags().isEmpty());
   }
 
@@ -52,7 +45,7 @@ final class MemoryFallbackStore implements FallbackStore {
   }
 
   @Override
-  public Map<Flag, SourceRecord> read(Flag.Table table, List<Flag> flags, Position offset)
+  public Map<Flag, SourceRecord> read(OutboxName table, List<Flag> flags, Position offset)
       throws SQLException {
     Map<Flag, SourceRecord> records = new HashMap<>();
     for (Flag flag : flags) {

@@ -2,14 +2,21 @@ package org.outboxconnect.simulation;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
+import org.outboxconnect.connect.internal.cdc.store.Baseline;
 import org.outboxconnect.connect.internal.cdc.store.HeldState;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.simulation.TableLocks.Table;
@@ -86,6 +93,39 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
   }
 
   @Override
+  public void sort(Baseline baseline) throws SQLException {
+    if (!session.equals(store.using(Table.HELD).tables().heldSession)) {
+      throw new SQLException("Another session has taken over the slot", "55006");
+    }
+    Map<Long, Long> rankOfPlace = new TreeMap<>();
+    Map<Long, Long> highestRank = new HashMap<>();
+    Set<Long> misplaced = new HashSet<>();
+    rows()
+        .forEach(
+            (place, row) -> {
+              long soFar = highestRank.getOrDefault(row.aggregate(), Long.MIN_VALUE);
+              long rank =
+                  row.rowPosition() == null
+                      ? soFar
+                      : row.rowPosition() > baseline.position()
+                          ? Long.MAX_VALUE
+                          : row.rowPosition();
+              rankOfPlace.put(place, rank);
+              highestRank.put(row.aggregate(), Math.max(soFar, rank));
+              if (rank < soFar) {
+                misplaced.add(row.aggregate());
+              }
+            });
+    store.server.update(
+        tables ->
+            rankOfPlace.keySet().stream()
+                .filter(place -> misplaced.contains(tables.held.get(place).aggregate()))
+                .sorted(Comparator.comparingLong(rankOfPlace::get))
+                .toList()
+                .forEach(place -> tables.held.put(++tables.lastHeld, tables.held.remove(place))));
+  }
+
+  @Override
   public long lastSequence() throws SQLException {
     return store.connected().tables().lastHeld;
   }
@@ -105,6 +145,7 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
           new HeldRow(
               row.id(),
               row.lsn(),
+              row.rowPosition(),
               row.aggregate(),
               row.topic(),
               row.reason().state(),
@@ -112,7 +153,7 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
               Tables.Failure.NONE,
               row.columns()));
     } else if (mayMove(known.get(), before) && after.held.containsKey(known.get())) {
-      after.held.put(sequence, after.held.remove(known.get()).withLsn(row.lsn()));
+      after.held.put(sequence, after.held.remove(known.get()).repeatedAs(row));
     }
     if (row.lsn() == 0 && after.held.containsKey(sequence)) {
       after.heldFallbackRows.put(
@@ -126,17 +167,25 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
         .anyMatch(
             discard ->
                 row.lsn() == 0
-                    ? discard.fallbackOf() != null && !tables.isFallbackRow(row.id())
+                    ? row.rowPosition() == null
+                        && discard.fallbackOf() != null
+                        && !tables.isFallbackRow(row.id())
                     : discard.covers(row.lsn(), row.table()));
   }
 
   private static boolean isSameEvent(HeldRow held, NewRow row) {
-    return held.id().equals(row.id()) && (row.lsn() == 0 || row.lsn() == held.lsn());
+    boolean mayBeSameRow =
+        held.rowPosition() == null
+            || row.rowPosition() == null
+            || held.rowPosition().equals(row.rowPosition());
+    return held.id().equals(row.id())
+        && mayBeSameRow
+        && (row.lsn() == 0 || row.lsn() == held.lsn());
   }
 
   private static boolean mayMove(long sequence, Tables tables) {
     HeldRow row = tables.held.get(sequence);
-    return !row.isFallbackRow()
+    return !row.isFromTable()
         && tables.held.tailMap(sequence, false).entrySet().stream()
             .noneMatch(
                 later ->
@@ -251,7 +300,7 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
                   sequences.stream()
                       .map(tables.held::remove)
                       .filter(Objects::nonNull)
-                      .forEach(row -> tables.outbox.remove(row.id())));
+                      .forEach(row -> tables.settle(row.id(), row.rowPosition())));
     }
   }
 }

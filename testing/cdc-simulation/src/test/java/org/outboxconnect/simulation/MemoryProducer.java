@@ -102,14 +102,20 @@ final class MemoryProducer {
     records.add(new Sent(record, broker.partitionOf(inspector.topic(record), (String) key)));
     schedule.note("send " + nameOf(record) + " with offset " + Position.of(record).commitLsn());
     if (!ChangeEvents.isHeartbeat(record)) {
-      ledger.sent(inspector.eventId(record));
+      ledger.sent(idOf(record));
     }
   }
 
   String nameOf(SourceRecord record) {
-    return ChangeEvents.isHeartbeat(record)
-        ? "heartbeat"
-        : "#" + Event.numberOf(inspector.eventId(record));
+    return ChangeEvents.isHeartbeat(record) ? "heartbeat" : "#" + Event.numberOf(idOf(record));
+  }
+
+  /** A row's ID can be reused, so its position identifies the event. */
+  private String idOf(SourceRecord record) {
+    return ChangeInspector.field(ChangeInspector.field(record.value(), "after"), "position")
+            instanceof Long position
+        ? Event.idOf(position)
+        : inspector.eventId(record);
   }
 
   boolean hasFailed() {
@@ -184,14 +190,14 @@ final class MemoryProducer {
         !(refusal.get() instanceof RecordTooLargeException)
             && !ChangeEvents.isHeartbeat(sent.record);
     if (isUnpredictable && !isTransactional && !task.isAlone(sent.record)) {
-      ledger.refusedUnexpectedly(inspector.eventId(sent.record));
+      ledger.refusedUnexpectedly(idOf(sent.record));
     }
   }
 
   private void publish(Sent sent) {
     if (!ChangeEvents.isHeartbeat(sent.record)) {
       schedule.note("deliver " + nameOf(sent.record));
-      ledger.delivered(inspector.eventId(sent.record));
+      ledger.delivered(idOf(sent.record));
     }
   }
 

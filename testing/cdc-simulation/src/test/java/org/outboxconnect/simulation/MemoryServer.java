@@ -1,25 +1,34 @@
 package org.outboxconnect.simulation;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.outboxconnect.connect.internal.cdc.change.Flag;
+import org.outboxconnect.connect.internal.cdc.change.OutboxName;
 import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.change.RowKey;
+import org.outboxconnect.connect.internal.cdc.store.PendingStore;
 
 /** PostgreSQL in memory: a WAL, the tables, one slot, and optionally a standby. */
 final class MemoryServer {
 
   private static final long RECORD_BYTES = 8;
-  private static final Flag.Table OUTBOX = new Flag.Table("public", "public", "outbox");
+  static final OutboxName OUTBOX = new OutboxName("public", "public", "outbox");
 
   /**
    * A record of the WAL that a slot decodes.
    *
    * @param event null for a heartbeat
    * @param relation null for a logical decoding message
+   * @param message null if the slot leaves the change out
    */
   @SuppressWarnings("ArrayRecordComponent")
   record Change(long lsn, Event event, byte[] relation, byte[] message) {}
@@ -61,6 +70,25 @@ final class MemoryServer {
     private final Map<Event, Flag> rows = new LinkedHashMap<>();
     private final Map<Long, Event> copies = new LinkedHashMap<>();
 
+    /** Whether the slot misses its rows, without any sign in the catalog. */
+    boolean isMissed;
+
+    long id() {
+      return id;
+    }
+
+    /** A real transaction can have a position before it has an ID. */
+    PendingStore.Writer asWriter() {
+      boolean hasId = changes.size() > 1 || !open.containsKey(this);
+      return new PendingStore.Writer("writer " + id, hasId ? id : 0, false);
+    }
+
+    private void insert(long lsn, Event event) {
+      lastPosition = Math.max(lastPosition, event.number());
+      boolean isDecoded = !isMissed && tables().isPublished;
+      changes.add(new Change(lsn, event, Wire.OUTBOX, isDecoded ? Wire.row(event) : null));
+    }
+
     /** Writes as the function for the event's mode does. */
     void write(Event event, boolean asFallbackRow) {
       if (event.mode() == Event.Mode.WAL_MESSAGE && !asFallbackRow) {
@@ -69,10 +97,10 @@ final class MemoryServer {
         append();
         return;
       }
-      changes.add(new Change(append(), event, Wire.OUTBOX, Wire.row(event)));
+      insert(append(), event);
       if (asFallbackRow) {
         rows.put(event, new Flag(OUTBOX, append(), event.number(), event.id()));
-      } else if (event.mode() == Event.Mode.RETAINED) {
+      } else if (Event.Mode.WITH_ROW.contains(event.mode())) {
         rows.put(event, null);
       }
     }
@@ -92,7 +120,7 @@ final class MemoryServer {
     void copy(List<Event> events) {
       long lsn = append();
       for (Event event : events) {
-        changes.add(new Change(lsn, event, Wire.OUTBOX, Wire.row(event)));
+        insert(lsn, event);
         rows.put(event, null);
       }
     }
@@ -116,13 +144,40 @@ final class MemoryServer {
       after.copies.putAll(copies);
       long start = append();
       rows.forEach(
-          (event, flag) -> after.outbox.put(event.id(), new Tables.OutboxRow(event, flag, start)));
+          (event, flag) ->
+              after.outbox.put(event.rowId(), new Tables.OutboxRow(event, flag, start)));
       Commit commit = new Commit(id, beginMicros, micros(), start, endOfWal, changes, after);
       commits.add(commit);
       return commit;
     }
   }
 
+  /** Whether the relay reads rows from the table, and repairs its slot. */
+  boolean heals;
+
+  /** Whether a trigger keeps the rows that the relay tries to settle. */
+  boolean keepsRows;
+
+  /** Whether the slot has missed a row without any sign in the catalog. */
+  boolean hasMissedRows;
+
+  long lastPosition;
+
+  /** The transactions that the slot can deliver, but that no query sees yet, by commit LSN. */
+  final Map<Long, Transaction> invisible = new LinkedHashMap<>();
+
+  /** The committed transactions that have not released their lock on the outbox. */
+  final List<Transaction> locking = new ArrayList<>();
+
+  final Set<Event> readFromTable = new HashSet<>();
+
+  /** The connection that has the reader's advisory lock, or null. */
+  MemoryStore tableReader;
+
+  /** The transactions for which the creation of the slot waits; null unless it is being created. */
+  private List<Transaction> awaitedBySlot;
+
+  final Defect defect;
   final Standby standby;
   final MemoryGaps gaps;
   final TableLocks locks = new TableLocks();
@@ -144,6 +199,7 @@ final class MemoryServer {
   MemoryServer(LongSupplier clock, Standby standby, Defect defect) {
     this.clock = clock;
     this.standby = standby;
+    this.defect = defect;
     this.gaps = new MemoryGaps(this, defect);
   }
 
@@ -274,6 +330,49 @@ final class MemoryServer {
     slotOnDisk = slot;
   }
 
+  void beginCreatingSlot() {
+    if (slot == null && awaitedBySlot == null) {
+      awaitedBySlot = writers();
+    }
+  }
+
+  /** Returns whether the slot has been created. */
+  boolean continueCreatingSlot() {
+    if (awaitedBySlot == null || writers().stream().anyMatch(awaitedBySlot::contains)) {
+      return false;
+    }
+    awaitedBySlot = null;
+    createSlot();
+    return true;
+  }
+
+  /** Another program ends the reader's connection, and moves the slot to the end of the WAL. */
+  void advanceSlot() {
+    slotReader = null;
+    confirm(flushedLsn());
+  }
+
+  /** The transactions that hold the lock of an insert on the outbox. */
+  List<Transaction> writers() {
+    return Stream.concat(openTransactions().stream(), locking.stream()).toList();
+  }
+
+  PendingStore.Snapshot snapshot() {
+    return new PendingStore.Snapshot(
+        (int) lastTransactionId + 1,
+        Stream.concat(openTransactions().stream(), invisible.values().stream())
+            .map(transaction -> (int) transaction.id)
+            .collect(Collectors.toSet()));
+  }
+
+  /** The pending row with this key, if queries see it. */
+  Optional<Event> visibleRow(RowKey key) {
+    return Optional.ofNullable(tables().outbox.get(key.id()))
+        .filter(row -> !invisible.containsKey(row.commitLsn()))
+        .map(Tables.OutboxRow::event)
+        .filter(event -> event.number() == key.position());
+  }
+
   void checkpoint() {
     slotOnDisk = slot;
   }
@@ -323,6 +422,9 @@ final class MemoryServer {
   /** The LSNs and transaction IDs after the copy's last commit are used again. */
   private void startFrom(Copy copy) {
     starts++;
+    invisible.clear();
+    locking.clear();
+    awaitedBySlot = null;
     commits = new ArrayList<>(copy.commits);
     endOfWal = flushedLsn();
     lastTransactionId = commits.stream().mapToLong(Commit::id).max().orElseThrow();

@@ -15,7 +15,9 @@ import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
 import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+import org.outboxconnect.connect.internal.cdc.store.PendingStore;
 import org.outboxconnect.connect.internal.cdc.store.Probes;
+import org.outboxconnect.connect.internal.cdc.store.SettleStore;
 import org.outboxconnect.connect.internal.cdc.store.SlotStore;
 import org.outboxconnect.connect.internal.cdc.store.SpillStore;
 import org.outboxconnect.simulation.TableLocks.Table;
@@ -41,6 +43,7 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
   private final MemoryCopies copies;
   private final int serverStarts;
   private boolean isClosed;
+  private boolean hasRegistered;
   private boolean isInPeriodicWork;
 
   /** The end of the WAL when the first of the current series of checks was skipped. */
@@ -55,9 +58,18 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
     this.serverStarts = server.starts();
   }
 
+  boolean isOpen() {
+    return !isClosed && serverStarts == server.starts();
+  }
+
+  /** Whether this connection has passed the check that precedes streaming. */
+  boolean hasRegistered() {
+    return hasRegistered;
+  }
+
   /** The server, as long as this connection reaches it. */
   MemoryServer connected() throws SQLException {
-    if (isClosed || serverStarts != server.starts()) {
+    if (!isOpen()) {
       throw new SQLException("The connection has ended", "08006");
     }
     return server;
@@ -106,7 +118,10 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
     uncheckedFromLsn = Long.MAX_VALUE;
     if (connected().slot() == null) {
       throw new Problem.Blocked(new Problem("slot.name", "the slot does not exist", "recover it"));
+    } else if (!server.tables().isPublished) {
+      throw new Problem.Blocked(new Problem("publication.name", "it lacks the outbox", "add it"));
     }
+    hasRegistered = true;
     server.gaps.register();
     List<String> rejectedOffsets =
         server.gaps.reasons.stream().filter(gap -> gap.startsWith("the stored offset")).toList();
@@ -140,6 +155,16 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
   @Override
   public FallbackStore fallbackRows() {
     return new MemoryFallbackStore(this);
+  }
+
+  @Override
+  public PendingStore pendingRows() {
+    return new MemoryPendingStore(this);
+  }
+
+  @Override
+  public SettleStore openSettling() throws SQLException {
+    return new MemorySettleStore(connected(), server.starts(), schedule);
   }
 
   @Override

@@ -56,7 +56,9 @@ final class MemoryStream implements ChangeStream {
     for (MemoryServer.Commit commit : server.commitsFrom(sentLsn)) {
       if (commit.endLsn() <= server.readableLsn()) {
         socket.add(new Message(0, Wire.begin(commit.id(), commit.micros())));
-        commit.changes().forEach(change -> socket.add(new Message(change.lsn(), change.message())));
+        commit.changes().stream()
+            .filter(change -> change.message() != null)
+            .forEach(change -> socket.add(new Message(change.lsn(), change.message())));
         socket.add(new Message(0, Wire.commit(commit.endLsn())));
         sentLsn = commit.endLsn();
       }

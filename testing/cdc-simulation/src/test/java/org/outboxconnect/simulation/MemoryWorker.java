@@ -50,6 +50,8 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
     void run() throws InterruptedException;
   }
 
+  private record Zombie(SimulatedTask task, MemoryProducer producer, List<SteppedThread> threads) {}
+
   private record Delayed(long atNanos, Runnable work) {}
 
   /** Connect waits this long for a task whose producer cannot flush. */
@@ -81,6 +83,7 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
   private MemoryProducer producer;
   private MemoryTaskThread thread;
   private SimulatedTask task;
+  private Zombie zombie;
   private boolean interruptsNextBatch;
   private int callsInProgress;
   private int failures;
@@ -441,6 +444,32 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
       if (callsInProgress > 0) {
         throw new Killed();
       }
+    }
+  }
+
+  /** The task's worker freezes, and Connect starts the task on another one. */
+  void freeze() {
+    ledger.taskFroze();
+    if (task != null && zombie == null && callsInProgress == 0 && !config.requiresExactlyOnce()) {
+      schedule.note("freeze the task");
+      zombie = new Zombie(task, producer, List.copyOf(threads));
+      forgetTask();
+    }
+  }
+
+  /** The frozen worker resumes. It sends what it had, settles that, and then stops its task. */
+  void runZombie() {
+    Zombie resumed = zombie;
+    if (resumed == null || callsInProgress > 0) {
+      return;
+    }
+    resumed.producer.transmit();
+    resumed.producer.acknowledge();
+    call(() -> resumed.threads.forEach(SteppedThread::step));
+    if (schedule.chance(20)) {
+      schedule.note("the frozen task stops");
+      zombie = null;
+      call(resumed.task::stop);
     }
   }
 

@@ -91,7 +91,7 @@ final class OperationSequence {
 
   private void write() {
     int writer = schedule.between(1, 3);
-    Event.Mode mode = schedule.oneOf(List.of(Event.Mode.values()));
+    Event.Mode mode = schedule.oneOf(Event.Mode.OF_WRITE_FUNCTIONS);
     Event event = new Event(++lastNumber, "order", "a" + writer, mode, Event.Payload.VALID);
     openWriters.add(writer);
     both.run("writer " + writer + " writes " + event, database -> database.write(writer, event));

@@ -60,12 +60,16 @@ final class Operator {
   private void discard(String id) {
     List<Tables.HeldRow> rows =
         server.tables().held.values().stream().filter(row -> row.id().equals(id)).toList();
+    List<Tables.HeldRow> stopped =
+        commands.stoppedEvents().stream().filter(rows::contains).toList();
     commands.discard(id);
-    ledger.discarded(id, rows.size() == 1);
+    stopped.forEach(row -> ledger.discarded(row.eventId(), rows.size() == 1));
   }
 
   void recover() {
-    if (isRecovering()) {
+    if (server.heals) {
+      return; // The relay needs no operator for its slot.
+    } else if (isRecovering()) {
       continueRecovery();
     } else if (server.slot() != null) {
       commands.resend().forEach(event -> schedule.note("resend #" + event.number()));

@@ -35,6 +35,7 @@ final class PostgresCalls {
           case TRANSIENT -> "outbox_write";
           case RETAINED -> "outbox_append";
           case WAL_MESSAGE -> "outbox_emit";
+          case STAYING -> throw new IllegalArgumentException("No function writes such a row");
         };
     return "%s('%s', '%s', 'Changed', '%s', id => '%s')"
         .formatted(

@@ -11,6 +11,8 @@ import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
 import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+import org.outboxconnect.connect.internal.cdc.store.PendingStore;
+import org.outboxconnect.connect.internal.cdc.store.SettleStore;
 import org.outboxconnect.connect.internal.cdc.store.SlotStore;
 import org.outboxconnect.connect.internal.cdc.store.SpillStore;
 
@@ -38,6 +40,8 @@ record StoreCalls(Runnable interleave, Schedule schedule, Defect defect) {
       List.of(
           SlotStore.class,
           FallbackStore.class,
+          PendingStore.class,
+          SettleStore.class,
           HeldStore.class,
           SpillStore.class,
           ChangeStream.class);
@@ -78,6 +82,12 @@ record StoreCalls(Runnable interleave, Schedule schedule, Defect defect) {
               + rows.stream().map(row -> Event.numberOf(((HeldStore.NewRow) row).id())).toList()
               + " from "
               + result);
+    } else if (name.equals("settle") && call.arguments[0] instanceof List<?> rows) {
+      schedule.note(
+          "settle "
+              + rows.stream()
+                  .map(row -> ((SettleStore.Acknowledged) row).key().position())
+                  .toList());
     } else if (name.equals("confirm")) {
       schedule.note("confirm " + ((Position) call.arguments[0]).commitLsn());
     } else if (name.equals("stream")) {

@@ -438,6 +438,7 @@ abstract class StoreContractTest {
         event(number, Mode.TRANSIENT).id(),
         "public.outbox",
         lsn,
+        null,
         0,
         aggregate,
         "order",

@@ -1,5 +1,6 @@
 package org.outboxconnect.simulation;
 
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -11,6 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.outboxconnect.connect.internal.cdc.change.Flag;
 import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.change.RowKey;
 import org.outboxconnect.connect.internal.cdc.store.HeldState;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.connect.internal.cdc.store.SpillStore;
@@ -35,6 +37,7 @@ final class Tables {
   record HeldRow(
       String id,
       long lsn,
+      Long rowPosition,
       long aggregate,
       String topic,
       HeldState state,
@@ -42,27 +45,40 @@ final class Tables {
       Failure failure,
       HeldStore.Columns columns) {
 
-    HeldRow withLsn(long newLsn) {
-      return new HeldRow(id, newLsn, aggregate, topic, state, refusal, failure, columns);
+    HeldRow repeatedAs(HeldStore.NewRow row) {
+      return new HeldRow(
+          id, row.lsn(), row.rowPosition(), aggregate, topic, state, refusal, failure, columns);
     }
 
     HeldRow in(HeldState newState) {
       boolean isRetried = refusal != Refusal.NONE && newState != HeldState.PARKED;
       Refusal newRefusal = isRetried ? Refusal.RETRIED : Refusal.NONE;
-      return new HeldRow(id, lsn, aggregate, topic, newState, newRefusal, Failure.NONE, columns);
+      return new HeldRow(
+          id, lsn, rowPosition, aggregate, topic, newState, newRefusal, Failure.NONE, columns);
     }
 
     HeldRow failedWith(String reason, Refusal newRefusal) {
       Failure next = new Failure(reason, failure.attempts + 1);
-      return new HeldRow(id, lsn, aggregate, topic, HeldState.PARKED, newRefusal, next, columns);
+      return new HeldRow(
+          id, lsn, rowPosition, aggregate, topic, HeldState.PARKED, newRefusal, next, columns);
     }
 
     HeldRow withColumns(HeldStore.Columns corrected) {
-      return new HeldRow(id, lsn, aggregate, topic, state, refusal, failure, corrected);
+      return new HeldRow(
+          id, lsn, rowPosition, aggregate, topic, state, refusal, failure, corrected);
     }
 
     boolean isFallbackRow() {
+      return isFromTable() && rowPosition == null;
+    }
+
+    boolean isFromTable() {
       return lsn == 0;
+    }
+
+    /** The ID by which the simulation knows the event. */
+    String eventId() {
+      return rowPosition == null ? id : Event.idOf(rowPosition);
     }
   }
 
@@ -93,7 +109,24 @@ final class Tables {
   /** A row of {@code outbox_heartbeat}. Its acknowledged time is 0 if it has none. */
   record Heartbeat(long lsn, long micros, long acknowledgedMicros) {}
 
+  /** A row of {@code outbox_baselines}. */
+  record StoredBaseline(long position, long publicationVersion, long confirmedLsn) {}
+
+  /** The pending rows, by their IDs. */
   final Map<String, OutboxRow> outbox = new LinkedHashMap<>();
+
+  /** The positions of the retained rows that are marked as published. */
+  final BitSet marked = new BitSet();
+
+  /** The rows of {@code outbox_unsettled}, each with the transaction that was not visible, or 0. */
+  final Map<RowKey, Long> unsettled = new LinkedHashMap<>();
+
+  /** Null while it is infinite. */
+  StoredBaseline baseline;
+
+  long publicationVersion;
+  boolean isPublished = true;
+
   final NavigableMap<Long, HeldRow> held = new TreeMap<>();
   final Set<HeldStore.Discard> discards = new HashSet<>();
 
@@ -152,6 +185,11 @@ final class Tables {
   Tables copy() {
     Tables copy = new Tables();
     copy.outbox.putAll(outbox);
+    copy.marked.or(marked);
+    copy.unsettled.putAll(unsettled);
+    copy.baseline = baseline;
+    copy.publicationVersion = publicationVersion;
+    copy.isPublished = isPublished;
     copy.held.putAll(held);
     copy.discards.addAll(discards);
     copy.heldFallbackRows.putAll(heldFallbackRows);
@@ -209,7 +247,23 @@ final class Tables {
   }
 
   boolean isHeld(String id) {
-    return held.values().stream().anyMatch(row -> row.id.equals(id));
+    return held.values().stream().anyMatch(row -> row.eventId().equals(id));
+  }
+
+  boolean isPending(Event event) {
+    OutboxRow row = outbox.get(event.rowId());
+    return row != null && row.event.equals(event);
+  }
+
+  /** Deletes or marks the pending row with this ID, if it has this position or that is null. */
+  void settle(String id, Long position) {
+    OutboxRow row = outbox.get(id);
+    if (row != null && (position == null || position == row.event.number())) {
+      outbox.remove(id);
+      if (row.event.mode() == Event.Mode.RETAINED && row.event.number() > 0) {
+        marked.set(row.event.number());
+      }
+    }
   }
 
   boolean isHeldOrSpilled(Event event) {
@@ -219,7 +273,7 @@ final class Tables {
   /** The IDs of the held and spilled events, and of the fallback rows. */
   Set<String> storedEvents() {
     Set<String> ids = new HashSet<>();
-    held.values().forEach(row -> ids.add(row.id));
+    held.values().forEach(row -> ids.add(row.eventId()));
     spilled.values().stream()
         .filter(row -> row.event != null)
         .forEach(row -> ids.add(row.event.id()));

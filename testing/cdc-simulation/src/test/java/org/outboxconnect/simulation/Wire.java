@@ -3,6 +3,13 @@ package org.outboxconnect.simulation;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
+import org.outboxconnect.connect.internal.cdc.change.Column;
+import org.outboxconnect.connect.internal.cdc.change.ColumnType;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /** Writes the messages of pgoutput, so that the simulation includes the real decoder. */
@@ -10,18 +17,22 @@ final class Wire {
 
   private static final int OUTBOX_OID = 1;
   private static final int HEARTBEAT_OID = 2;
+  private static final int BOOLEAN = 16;
+  private static final int BIGINT = 20;
   private static final int TEXT = 25;
   private static final int UUID_TYPE = 2950;
   private static final int JSONB = 3802;
 
   static final byte[] OUTBOX =
-      relation(OUTBOX_OID, "outbox", 6)
+      relation(OUTBOX_OID, "outbox", 8)
           .column("id", UUID_TYPE)
           .column("aggregate_type", TEXT)
           .column("aggregate_id", TEXT)
           .column("event_type", TEXT)
           .column("payload", JSONB)
           .column("headers", JSONB)
+          .column("position", BIGINT)
+          .column("transient", BOOLEAN)
           .bytes();
   static final byte[] HEARTBEATS =
       relation(HEARTBEAT_OID, "outbox_heartbeat", 1).column("slot_name", TEXT).bytes();
@@ -48,14 +59,31 @@ final class Wire {
     return insert(HEARTBEAT_OID, "outbox");
   }
 
-  static String[] columnsOf(Event event) {
-    return new String[] {
-      event.id(), event.aggregateType(), event.aggregateId(), "Changed", event.payload().json, "{}"
+  static Object[] columnsOf(Event event) {
+    return new Object[] {
+      event.rowId(),
+      event.aggregateType(),
+      event.aggregateId(),
+      "Changed",
+      event.payload().json,
+      "{}",
+      (long) event.number(),
+      event.mode() == Event.Mode.STAYING
     };
   }
 
   static byte[] row(Event event) {
-    return insert(OUTBOX_OID, columnsOf(event));
+    return insert(
+        OUTBOX_OID, Stream.of(columnsOf(event)).map(ColumnType::textOf).toArray(String[]::new));
+  }
+
+  /** The outbox as the relay describes it when it reads rows from the table. */
+  static ChangeEvents.Table outbox(ChangeEvents events) {
+    Map<String, ColumnType> types = new LinkedHashMap<>();
+    ((PgOutput.Relation) PgOutput.parse(ByteBuffer.wrap(OUTBOX)))
+        .columnTypes()
+        .forEach((name, oid) -> types.put(name, ColumnType.withOid(oid)));
+    return events.table("public", "outbox", types, Column.OF_AN_OUTBOX);
   }
 
   static byte[] message(Event event, long lsn) {

@@ -2,6 +2,7 @@ package org.outboxconnect.simulation;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Services whose transactions overlap. Each locks an aggregate before it writes its event. */
 final class Writers {
@@ -13,6 +14,7 @@ final class Writers {
       MemoryServer.Transaction transaction,
       int serverStarts,
       boolean sawSlot,
+      CopyAfter sawSetting,
       List<Event> events) {}
 
   private final MemoryServer server;
@@ -25,7 +27,15 @@ final class Writers {
   private final CopyCheck copyCheck;
   private final int needlessCopyPercent;
   private final List<Open> open = new ArrayList<>();
+  private final List<Open> committing = new ArrayList<>();
+  private final List<String> transientIds = new ArrayList<>();
   private int lastNumber;
+
+  /** How many transactions the slot misses without a sign. */
+  int missedPercent;
+
+  /** How many commits the slot can deliver before they are visible. */
+  int invisiblePercent;
 
   Writers(MemoryCopies copies, Schedule schedule, Ledger ledger, boolean writeBadEvents) {
     this.copies = copies;
@@ -42,22 +52,33 @@ final class Writers {
   void write() {
     open.removeIf(writer -> writer.serverStarts != server.starts());
     if (open.isEmpty() || (open.size() < MAX_OPEN && schedule.chance(30))) {
-      open.add(new Open(server.begin(), server.starts(), server.slot() != null, new ArrayList<>()));
+      open.add(
+          new Open(
+              server.begin(),
+              server.starts(),
+              server.slot() != null,
+              server.tables().copyAfter,
+              new ArrayList<>()));
     }
     Open writer = schedule.oneOf(open);
     Event event =
         next(
             schedule.oneOf(AGGREGATE_TYPES),
             "a" + schedule.between(1, aggregatesPerType),
-            schedule.oneOf(List.of(Event.Mode.values())));
+            schedule.oneOf(server.heals ? Event.Mode.WITH_ROW : Event.Mode.OF_WRITE_FUNCTIONS));
     if (isLockedByAnother(event, writer)) {
+      return;
+    } else if (server.heals) {
+      writeRow(event.mode() == Event.Mode.STAYING ? withReusedId(event) : event, writer);
       return;
     }
     writer.events.add(event);
-    // A writer's check of the slot can be out of date, either way.
+    // A writer's check of the slot can be out of date, either way. A new setting ends its cache.
     boolean asFallbackRow =
         (server.slot() == null && event.mode() != Event.Mode.RETAINED)
-            ? !writer.sawSlot || schedule.chance(70)
+            ? !writer.sawSlot
+                || schedule.chance(70)
+                || writer.sawSetting != server.tables().copyAfter
             : schedule.chance(fallbackPercent);
     if (!asFallbackRow && event.mode() == Event.Mode.RETAINED && schedule.chance(20)) {
       Event second = next(event.aggregateType(), event.aggregateId(), event.mode());
@@ -69,6 +90,69 @@ final class Writers {
       if (!asFallbackRow && event.mode() != Event.Mode.RETAINED && storesCopy(event)) {
         writer.transaction.storeCopy(event);
         schedule.note("store a safety copy of #" + event.number());
+      }
+    }
+  }
+
+  private void writeRow(Event event, Open writer) {
+    if (writer.events.isEmpty() && schedule.chance(missedPercent)) {
+      writer.transaction.isMissed = true;
+      server.hasMissedRows = true;
+    }
+    writer.events.add(event);
+    writer.transaction.write(event, false);
+    schedule.note(
+        "write %s with the ID of #%d%s"
+            .formatted(
+                event,
+                Event.numberOf(event.rowId()),
+                writer.transaction.isMissed ? ", which the slot misses" : ""));
+  }
+
+  /** Sometimes gives the event the ID of a recent one whose row is gone. */
+  private Event withReusedId(Event event) {
+    List<String> free =
+        transientIds.stream()
+            .skip(Math.max(0, transientIds.size() - 6))
+            .filter(id -> !server.tables().outbox.containsKey(id))
+            .filter(
+                id ->
+                    open.stream()
+                        .flatMap(writer -> writer.events.stream())
+                        .noneMatch(each -> each.rowId().equals(id)))
+            .toList();
+    if (!free.isEmpty() && schedule.chance(40)) {
+      return event.withRowId(schedule.oneOf(free));
+    }
+    transientIds.add(event.rowId());
+    return event;
+  }
+
+  /** Adds a row with an old position that never passes the slot, as an attached partition does. */
+  void loadOldRow() {
+    lastNumber++;
+    Event event =
+        new Event(
+            -lastNumber, "order", "loaded" + lastNumber, Event.Mode.RETAINED, Event.Payload.VALID);
+    MemoryServer.Transaction transaction = server.begin();
+    transaction.isMissed = true;
+    server.hasMissedRows = true;
+    transaction.write(event, false);
+    ledger.committed(transaction.commit());
+    schedule.note("load " + event);
+  }
+
+  /** Makes a commit visible, which releases its aggregates, or releases its lock on the table. */
+  void finishCommit() {
+    committing.removeIf(writer -> writer.serverStarts != server.starts());
+    if (!committing.isEmpty()) {
+      Open writer = schedule.oneOf(committing);
+      if (server.invisible.values().remove(writer.transaction)) {
+        schedule.note("show " + writer.events.stream().map(Event::number).toList());
+        writer.events.clear();
+      } else {
+        committing.remove(writer);
+        server.locking.remove(writer.transaction);
       }
     }
   }
@@ -86,7 +170,7 @@ final class Writers {
   Event commit(String type, String key, Event.Payload payload) {
     Event event = new Event(++lastNumber, type, key, Event.Mode.RETAINED, payload);
     MemoryServer.Transaction transaction = server.begin();
-    transaction.write(event, server.slot() == null);
+    transaction.write(event, server.slot() == null && !server.heals);
     ledger.committed(transaction.commit());
     schedule.note("commit " + event);
     return event;
@@ -111,7 +195,7 @@ final class Writers {
   }
 
   private boolean isLockedByAnother(Event event, Open writer) {
-    return open.stream()
+    return Stream.concat(open.stream(), committing.stream())
         .filter(other -> !other.equals(writer))
         .flatMap(other -> other.events.stream())
         .anyMatch(written -> written.aggregate().equals(event.aggregate()));
@@ -127,6 +211,11 @@ final class Writers {
     if (schedule.chance(90)) {
       MemoryServer.Commit commit = writer.transaction.commit();
       ledger.committed(commit);
+      if (schedule.chance(invisiblePercent)) {
+        committing.add(writer);
+        server.invisible.put(commit.startLsn(), writer.transaction);
+        server.locking.add(writer.transaction);
+      }
       schedule.note(
           "commit "
               + commit.changes().stream().map(change -> change.event().number()).toList()

@@ -116,7 +116,7 @@ public final class CdcTask extends SourceTask {
                       DebeziumStream.start(config, fast, context, database, origin)));
     }
     PostgresCdcStore.Reader reader = reader();
-    return () -> new Session(services, new PostgresCdcStore(config, reader));
+    return () -> Session.open(services, new PostgresCdcStore(config, reader));
   }
 
   private PostgresCdcStore.Reader reader() {

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.hold.Parking;
+import org.outboxconnect.connect.internal.cdc.pending.UnsettledRows;
 import org.outboxconnect.connect.internal.cdc.read.SentFlags;
 import org.outboxconnect.connect.internal.cdc.slot.Slot;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
@@ -21,6 +22,8 @@ final class Progress {
   private static final Logger LOG = LoggerFactory.getLogger(Progress.class);
 
   final SentFlags flags = new SentFlags();
+
+  final UnsettledRows unsettled = new UnsettledRows();
 
   final Slot.SpillWait spillWait = new Slot.SpillWait();
 

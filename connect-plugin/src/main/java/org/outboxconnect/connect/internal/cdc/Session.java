@@ -8,24 +8,27 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.Flag;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.hold.Culprit;
 import org.outboxconnect.connect.internal.cdc.hold.HeldSince;
-import org.outboxconnect.connect.internal.cdc.hold.Holding;
-import org.outboxconnect.connect.internal.cdc.hold.Parking;
+import org.outboxconnect.connect.internal.cdc.pending.TableThenSlot;
 import org.outboxconnect.connect.internal.cdc.postgres.Failures;
 import org.outboxconnect.connect.internal.cdc.read.ChangeDecoder;
 import org.outboxconnect.connect.internal.cdc.read.FallbackRows;
 import org.outboxconnect.connect.internal.cdc.read.Merge;
+import org.outboxconnect.connect.internal.cdc.read.Records;
 import org.outboxconnect.connect.internal.cdc.read.SpillTable;
 import org.outboxconnect.connect.internal.cdc.read.SpilledStream;
 import org.outboxconnect.connect.internal.cdc.slot.Heartbeats;
 import org.outboxconnect.connect.internal.cdc.slot.Slot;
+import org.outboxconnect.connect.internal.cdc.store.Baseline;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
 import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
@@ -74,7 +77,7 @@ final class Session implements SlotSession {
   private final BackgroundJob checks;
   private final BackgroundJob confirmations;
   private final AtomicReference<@Nullable ChangeStream> stream = new AtomicReference<>();
-  private volatile @Nullable Findings findings;
+  private volatile Findings findings;
   private volatile boolean mayConfirm;
 
   /**
@@ -85,15 +88,41 @@ final class Session implements SlotSession {
   private volatile boolean isCheckSkipped;
 
   private boolean isHeartbeatSkipped;
-  private @Nullable Merge merge;
-  private @Nullable Holding holding;
+  private volatile List<Baseline> baselines = List.of();
+  private @Nullable Records records;
+  private volatile @Nullable Dispatcher dispatcher;
   private @Nullable SpilledStream spilled;
   private long startLsn;
 
   /**
-   * @param store a new connection to the database, which the session closes
+   * Checks the database, and returns a session that streams the slot. If the slot or the
+   * publication is broken and the rows can be read from their tables instead, the result is a
+   * {@link TableSession}.
+   *
+   * @param store a new connection to the database. The session closes it, and so does this method
+   *     if it throws
    */
-  Session(TaskServices services, CdcStore store) {
+  static SlotSession open(TaskServices services, CdcStore store) throws SQLException {
+    SlotSession opened = null;
+    try {
+      opened = new Session(services, store, store.register());
+    } catch (Problem.Blocked blocked) {
+      List<Baseline> baselines =
+          blocked.concernsStream() ? store.pendingRows().baselines(false) : List.of();
+      if (baselines.isEmpty()) {
+        throw blocked;
+      }
+      opened = new TableSession(services, store, baselines);
+    } finally {
+      if (opened == null) {
+        store.close();
+      }
+    }
+    return opened;
+  }
+
+  private Session(TaskServices services, CdcStore store, Findings findings) {
+    this.findings = findings;
     this.services = services;
     this.config = services.config();
     this.progress = services.progress();
@@ -109,8 +138,7 @@ final class Session implements SlotSession {
   /** Decides where to resume, and starts streaming. */
   @Override
   public void start() throws SQLException, InterruptedException {
-    Findings checked = store.register();
-    findings = checked;
+    Findings checked = findings;
     store.probes().beginRound();
     // Throw if the slot is in use. This check has to come before the call of takeSpilled below.
     // That call makes this session the only reader of the spilled changes, and so would end the
@@ -122,22 +150,25 @@ final class Session implements SlotSession {
     while (store.settleCopies(checked) == CdcStore.CopiesLeft.TO_RESTORE) {
       services.ticker().sleep(SETTLE_PAUSE_MILLIS);
     }
+    baselines = store.pendingRows().baselines(true);
     Position stored = services.storedOffset().get();
     SpillTable spills = new SpillTable(store.takeSpilled(checked, id, stored));
     Slot slot = new Slot(store.slot(), config, progress.spillWait);
-    Parking parking = services.parking();
-    if (parking != null) {
+    if (services.parking() != null) {
       stored = unlessHeldEventsDiffer(stored, slot, checked, spills.isOffsetStale());
       if (!progress.sent.isEmpty()
           && HeldSince.of(progress.sent, store, checked, id) != HeldSince.NOTHING) {
         progress.sent = Position.NONE;
       }
     }
-    Position delivered = spills.resume(slot, config, stored, progress.sent);
+    // With baselines, the slot is not advanced, because the rows that the offset covers still have
+    // to be settled.
+    Slot.Delivered delivered =
+        baselines.isEmpty()
+            ? new Slot.Delivered(spills.resume(slot, config, stored, progress.sent), false)
+            : slot.verify(stored);
     startLsn = store.slot().idlePosition();
-    if (parking != null) {
-      holding = new Holding(store, config, id, parking, progress.flags, services.ticker());
-    }
+    dispatcher = new Dispatcher(services, store, id);
     Position.Origin origin = new Position.Origin(Position.source(config), id, startLsn);
     ChangeStream changes = store.stream(origin);
     stream.set(changes);
@@ -147,7 +178,14 @@ final class Session implements SlotSession {
         new ChangeDecoder(config, store.catalog(), new Position.Origin(origin.source(), "", 0));
     spilled = new SpilledStream(changes, spills, decoder, services.ticker(), progress.unspilled);
     store.onShutdown(this::closeStream);
-    merge = new Merge(store, config, spilled, fallback, origin, delivered);
+    Merge merge = new Merge(store, config, spilled, fallback, origin, delivered.position());
+    // Debezium's own connector can have stored the offset of a change that our readers omit.
+    boolean isVerified = delivered.isVerified() && !delivered.position().isFromDebezium();
+    records =
+        baselines.isEmpty()
+            ? merge
+            : new TableThenSlot(
+                baselines, merge, isVerified, store, progress.unsettled, config, services.ticker());
     mayConfirm = true;
     LOG.info(
         "Streaming slot [{}] of {} from LSN {}",
@@ -214,10 +252,7 @@ final class Session implements SlotSession {
       checks.request(() -> heartbeat(acknowledgedMicros));
     }
     try {
-      Findings checked = requireNonNull(findings);
-      return holding == null
-          ? requireNonNull(merge).next(checked.installationOfOutbox().keySet())
-          : holding.next(requireNonNull(merge), checked);
+      return requireNonNull(dispatcher).next(requireNonNull(records), findings);
     } catch (RuntimeException e) {
       // A shutdown of the server closes the stream, which may have caused this exception. If so,
       // report the shutdown instead.
@@ -235,19 +270,15 @@ final class Session implements SlotSession {
    * counts as delivered only after its acknowledgment.
    */
   @Override
-  public void sent(List<SourceRecord> records, Receipt receipt) {
-    for (SourceRecord record : records) {
+  public void sent(List<SourceRecord> polled, Receipt receipt) {
+    for (SourceRecord record : polled) {
       if (record instanceof Flag.FlaggedRecord flagged) {
         progress.flags.add(flagged.flag, receipt.upTo(record));
       } else if (ChangeEvents.isHeartbeat(record) && services.gate().tracksOutcomes()) {
         heartbeats.sent(Position.of(record), receipt.upTo(record));
       }
     }
-    if (holding == null) {
-      requireNonNull(merge).sent(receipt);
-    } else {
-      holding.sent(receipt, requireNonNull(merge));
-    }
+    requireNonNull(dispatcher).sent(polled, receipt, requireNonNull(records));
   }
 
   /**
@@ -262,7 +293,7 @@ final class Session implements SlotSession {
    */
   private void heartbeat(long acknowledgedMicros) throws SQLException, InterruptedException {
     isCheckSkipped = !store.runUnlessLocked(this::check);
-    Findings checked = requireNonNull(findings);
+    Findings checked = findings;
     boolean isWritten =
         !isCheckSkipped
             && store.runUnlessLocked(() -> store.writeHeartbeat(checked, acknowledgedMicros));
@@ -277,6 +308,9 @@ final class Session implements SlotSession {
     Findings checked = store.register();
     findings = checked;
     progress.report(checked);
+    if (!store.pendingRows().baselines(true).equals(baselines)) {
+      throw new RetriableException("The baselines of the slot's outboxes have changed");
+    }
     store.probes().beginRound();
   }
 
@@ -308,19 +342,13 @@ final class Session implements SlotSession {
 
   @Override
   public Observation.Parking parkingOf(SourceRecord record) {
-    return holding == null ? Observation.Parking.FINAL : holding.parkingOf(record);
+    return requireNonNull(dispatcher).parkingOf(record);
   }
 
   /** Parks a record that has caused the task to fail. Call it only before {@link #close}. */
   @Override
   public void park(SourceRecord record, Culprit culprit) {
-    try {
-      requireNonNull(holding).park(record, culprit);
-    } catch (SQLException e) {
-      LOG.warn(
-          "Cannot park the refused event, so the next task sends it again: SQLSTATE {}",
-          e.getSQLState());
-    }
+    requireNonNull(dispatcher).park(record, culprit);
   }
 
   @Override
@@ -329,22 +357,30 @@ final class Session implements SlotSession {
   }
 
   /**
-   * Confirms to the slot the offset that Connect has stored, but only if this session has created
-   * that offset. An earlier session may have been connected to another server, so its offset may
-   * not be a position in this server's WAL.
+   * Confirms to the slot the offset that Connect has stored, as far as the rows before it are
+   * settled, but only if this session has created that offset. An earlier session may have been
+   * connected to another server, so its offset may not be a position in this server's WAL.
    */
   private synchronized void confirm() throws SQLException, InterruptedException {
     Position stored = mayConfirm ? services.storedOffset().get() : Position.NONE;
     ChangeStream current = stream.get();
     if (mayConfirm && !isCheckSkipped && current != null && stored.isFromSession(id)) {
-      if (!store.runUnlessLocked(() -> store.slot().recordConfirmation(stored.commitLsn()))) {
+      Position settled = requireNonNull(dispatcher).confirmable(stored, id);
+      if (!store.runUnlessLocked(() -> recordConfirmation(settled.commitLsn()))) {
         LOG.debug("Slot [{}] is not confirmed, because a table is locked", config.slot());
         return;
       }
-      current.confirm(stored);
+      current.confirm(settled);
       if (!services.gate().tracksOutcomes()) {
         heartbeats.stored(stored);
       }
+    }
+  }
+
+  private void recordConfirmation(long lsn) throws SQLException {
+    store.slot().recordConfirmation(lsn);
+    if (!baselines.isEmpty()) {
+      store.pendingRows().recordConfirmation(lsn);
     }
   }
 
@@ -391,8 +427,8 @@ final class Session implements SlotSession {
       confirmLast();
       stop();
       deleteFallbackRows();
-      if (holding != null) {
-        holding.deleteAcknowledged();
+      if (dispatcher != null) {
+        dispatcher.finish();
       }
       if (spilled != null) {
         spilled.deleteAcknowledged();
@@ -415,6 +451,9 @@ final class Session implements SlotSession {
   private void stop() {
     checks.close();
     confirmations.close();
+    if (dispatcher != null) {
+      dispatcher.stop();
+    }
     closeStream();
   }
 

@@ -37,6 +37,16 @@ public final class Receipt {
     return batch.isEmpty();
   }
 
+  /** The records of the batch, in their order. */
+  public List<SourceRecord> records() {
+    return batch;
+  }
+
+  /** Returns a receipt for only those records of the batch that Kafka has not acknowledged yet. */
+  public Receipt unacknowledged() {
+    return gate == null ? this : new Receipt(gate, end, gate.unsettledAmong(batch, end));
+  }
+
   /**
    * Whether Kafka has acknowledged the events of the batch and all earlier events. Heartbeats may
    * still be in flight.

@@ -157,6 +157,11 @@ public final class SendGate {
     return hasReleased(end);
   }
 
+  /** Returns the records of a batch that are in flight, or the whole batch while any is waiting. */
+  synchronized List<SourceRecord> unsettledAmong(List<SourceRecord> batch, long end) {
+    return hasReleased(end) ? batch.stream().filter(this::isInFlight).toList() : batch;
+  }
+
   private boolean hasReleased(long records) {
     return isNoneOfFirst(records, waiting.peekFirst());
   }

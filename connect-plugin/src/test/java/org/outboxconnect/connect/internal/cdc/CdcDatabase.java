@@ -117,6 +117,23 @@ public final class CdcDatabase implements AutoCloseable {
             .formatted(function, first, last));
   }
 
+  /** Lets the connector read rows from the table, and create its slot again. */
+  void turnOnHealing() throws SQLException {
+    run("ALTER DATABASE %s SET outbox.test_healing = on".formatted(name));
+  }
+
+  /** Runs a statement without the trigger that would replay a row whose mark it removes. */
+  void runWithoutTriggers(String statement) throws SQLException {
+    run("SET session_replication_role = replica", statement, "RESET session_replication_role");
+  }
+
+  /** The payloads of the pending rows, in the order of their positions. */
+  List<Integer> pending() throws SQLException {
+    return texts("SELECT payload FROM outbox WHERE published_at IS NULL ORDER BY position").stream()
+        .map(Integer::valueOf)
+        .toList();
+  }
+
   /** Calls outbox_mark_published once, and returns whether every row is marked. */
   boolean marksAll(String outbox) throws SQLException {
     run("SELECT outbox_mark_published(outbox => '%s')".formatted(outbox));

@@ -44,6 +44,9 @@ class DirectReaderIT {
   class Probing extends ProbesIT {}
 
   @Nested
+  class PendingRows extends PendingRowsIT {}
+
+  @Nested
   class Resume extends ResumeIT {}
 
   /** The soak tier has the failures that the checks find without the reader. */

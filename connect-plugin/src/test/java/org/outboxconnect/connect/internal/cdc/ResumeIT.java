@@ -186,12 +186,12 @@ class ResumeIT {
       database.write("outbox_append", 2, 2);
 
       String marked = "SELECT payload FROM outbox WHERE published_at IS NOT NULL";
-      task.pollUntil(
-          () ->
-              database.has("SELECT 1 WHERE outbox_mark_published() > 0")
-                  && database.has(marked + " AND payload = '2'"));
-      // Row 1 was delivered. It is marked too if the gap was noticed before it was written.
-      assertThat(database.texts(marked)).contains("2").doesNotContain("100");
+      task.pollUntil(() -> database.has(marked + " AND payload = '2'"));
+      database.run("SELECT outbox_mark_published()");
+      task.await(2);
+      database.run("SELECT outbox_mark_published()");
+
+      assertThat(database.texts(marked)).containsExactlyInAnyOrder("1", "2");
       assertThat(database.status("possible_gap")).contains("recreated or advanced");
       assertThat(database.status("problem")).contains("may have missed");
     }

@@ -102,6 +102,18 @@ public final class ChangeInspector implements EventInspector {
 
   @Override
   public String topic(SourceRecord record) {
+    if (!(record instanceof CdcEvent event)) {
+      return route(record);
+    }
+    String known = event.destination;
+    if (known == null) {
+      known = route(event);
+      event.destination = known;
+    }
+    return known;
+  }
+
+  private String route(SourceRecord record) {
     Envelope envelope = envelopeOf(record);
     if (envelope != null) {
       return envelope.topic();
@@ -142,6 +154,9 @@ public final class ChangeInspector implements EventInspector {
 
   @Override
   public String aggregate(SourceRecord record) {
+    if (record instanceof CdcEvent event) {
+      return event.aggregateType() + " " + event.aggregateId();
+    }
     Object row = field(record.value(), "after");
     if (row != null) {
       return field(row, "aggregate_type") + " " + field(row, "aggregate_id");
@@ -222,6 +237,9 @@ public final class ChangeInspector implements EventInspector {
    * event, even if it has the special aggregate type.
    */
   public static boolean isTestEvent(SourceRecord record) {
+    if (record instanceof CdcEvent event) {
+      return TopicNaming.TEST_TYPE.equals(event.aggregateType());
+    }
     return TopicNaming.TEST_TYPE.equals(text(record, "aggregate_type", 2))
         && LogicalMessage.forOutbox(record).map(message -> message.row().isPresent()).orElse(true);
   }
@@ -235,13 +253,15 @@ public final class ChangeInspector implements EventInspector {
 
   @Override
   public String eventId(SourceRecord record) {
-    String id = text(record, "id", 1);
-    return id == null ? "none" : name(id);
+    Object id = record instanceof CdcEvent event ? event.id() : text(record, "id", 1);
+    return id == null ? "none" : name(id.toString());
   }
 
   @Override
   public @Nullable String table(SourceRecord record) {
-    if (field(field(record.value(), "message"), "prefix") instanceof String prefix) {
+    if (record instanceof CdcEvent event) {
+      return event.outbox();
+    } else if (field(field(record.value(), "message"), "prefix") instanceof String prefix) {
       return prefix.length() > MAX_NAME ? null : prefix.substring(prefix.indexOf('.') + 1);
     }
     Object source = field(record.value(), "source");

@@ -7,23 +7,7 @@ import org.apache.kafka.connect.source.SourceRecord;
  * table as a fallback row. The relay cannot rely on a slot to deliver the insert of a fallback row,
  * so it must read the row from the outbox table.
  */
-public record Flag(Table table, long lsn, long position, String id) {
-
-  /**
-   * The outbox table that contains the flagged row.
-   *
-   * @param installation the quoted name of the database schema whose table {@code outbox_registry}
-   *     lists this outbox
-   */
-  public record Table(String installation, String schema, String name) {
-    public String plainName() {
-      return schema + "." + name;
-    }
-
-    public String quotedName() {
-      return "\"%s\".\"%s\"".formatted(schema.replace("\"", "\"\""), name.replace("\"", "\"\""));
-    }
-  }
+public record Flag(OutboxName table, long lsn, long position, String id) {
 
   /**
    * The Kafka Connect record of a fallback row, together with the row's flag. The flag is deleted

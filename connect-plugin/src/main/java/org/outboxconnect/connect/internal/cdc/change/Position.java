@@ -293,6 +293,11 @@ public final class Position extends AbstractMap<String, Object> {
     return session.equals(get(SESSION));
   }
 
+  /** Like {@link #isFromSession}, but only for a position that a stream has created, and faster. */
+  public boolean isReadBy(String session) {
+    return origin != null && origin.session.equals(session);
+  }
+
   public static String source(CdcConfig config) {
     return config.slot() + "/" + config.publication();
   }

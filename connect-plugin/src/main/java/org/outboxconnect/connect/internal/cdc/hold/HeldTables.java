@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.store.Baseline;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
@@ -92,6 +93,16 @@ final class HeldTables {
     return hasChanged;
   }
 
+  /** Restores the order of the held events up to each baseline. */
+  void sort(List<Baseline> baselines) throws SQLException {
+    for (Baseline baseline : baselines) {
+      Release release = byInstallation.get(baseline.outbox().installation());
+      if (release != null && !release.table.isEmpty()) {
+        release.table.store.sort(baseline);
+      }
+    }
+  }
+
   Optional<Release> passInProgress() {
     return byInstallation.values().stream().filter(Release::isInPass).findFirst();
   }
@@ -140,7 +151,7 @@ final class HeldTables {
     }
     List<UUID> ids =
         events.stream()
-            .filter(event -> event != null && !event.isFallbackRow())
+            .filter(event -> event != null && !event.isFromTable())
             .map(event -> UUID.fromString(requireNonNull(event).id()))
             .toList();
     List<HeldStore.Discard> discards = new ArrayList<>();

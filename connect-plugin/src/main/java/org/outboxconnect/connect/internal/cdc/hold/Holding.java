@@ -9,8 +9,9 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
-import org.outboxconnect.connect.internal.cdc.read.Merge;
+import org.outboxconnect.connect.internal.cdc.read.Records;
 import org.outboxconnect.connect.internal.cdc.read.SentFlags;
+import org.outboxconnect.connect.internal.cdc.store.Baseline;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
 import org.outboxconnect.connect.internal.cdc.store.SlotStore;
@@ -53,7 +54,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A release between steps 3 and 4 would send event 2 first. No event is therefore released until
  * the session has <i>caught up</i>. A session has caught up when it has read everything that
- * earlier sessions can have read from the slot.
+ * earlier sessions can have read from the slot. No slot repeats an event up to a {@link Baseline},
+ * so those events are then sorted by the positions of their rows.
  */
 public final class Holding {
 
@@ -163,9 +165,13 @@ public final class Holding {
    * are none, it returns an empty list after a short wait. The caller adds the records to the
    * task's send queue, and calls {@link #sent}.
    */
-  public List<SourceRecord> next(Merge merge, Findings findings)
+  public List<SourceRecord> next(Records source, Findings findings)
       throws SQLException, InterruptedException {
-    List<SourceRecord> records = advance(merge, findings);
+    boolean hadCaughtUp = hasCaughtUp;
+    List<SourceRecord> records = advance(source, findings);
+    if (hasCaughtUp && !hadCaughtUp) {
+      tables.sort(source.baselines());
+    }
     Map<String, Long> lastHeld = tables.lastSequences();
     if (!lastHeld.isEmpty()) {
       records.forEach(record -> Position.of(record).relyOnHeld(lastHeld));
@@ -173,7 +179,7 @@ public final class Holding {
     return records;
   }
 
-  private List<SourceRecord> advance(Merge merge, Findings findings)
+  private List<SourceRecord> advance(Records source, Findings findings)
       throws SQLException, InterruptedException {
     if (state instanceof PageUnsent) {
       throw new IllegalStateException("The last page has no receipt");
@@ -192,10 +198,10 @@ public final class Holding {
     }
     Optional<Release> pass = tables.passInProgress();
     if (pass.isPresent() && hasCaughtUp && isReleaseTurn()) {
-      return release(pass.get(), merge.previous());
+      return release(pass.get(), source.previous());
     }
-    List<SourceRecord> retry = pass.isEmpty() && hasCaughtUp ? retry(merge.previous()) : List.of();
-    return retry.isEmpty() ? read(merge, findings) : retry;
+    List<SourceRecord> retry = pass.isEmpty() && hasCaughtUp ? retry(source.previous()) : List.of();
+    return retry.isEmpty() ? read(source, findings) : retry;
   }
 
   private List<SourceRecord> retry(Position offset) throws SQLException {
@@ -210,7 +216,7 @@ public final class Holding {
   }
 
   /** Takes the receipt for the records that {@link #next} has returned. */
-  public void sent(Receipt receipt, Merge merge) {
+  public void sent(Receipt receipt, Records source) {
     if (state instanceof PageUnsent page) {
       state = new Releasing(page.release);
     }
@@ -223,7 +229,7 @@ public final class Holding {
     boolean hasPendingRecords =
         state instanceof AwaitingStandbys || state instanceof AwaitingAcknowledgments;
     if (!hasPendingRecords) {
-      merge.sent(receipt);
+      source.sent(receipt);
     }
   }
 
@@ -242,10 +248,10 @@ public final class Holding {
     return page;
   }
 
-  private List<SourceRecord> read(Merge merge, Findings findings)
+  private List<SourceRecord> read(Records source, Findings findings)
       throws SQLException, InterruptedException {
     long start = ticker.nanos();
-    List<SourceRecord> records = merge.next(findings.installationOfOutbox().keySet());
+    List<SourceRecord> records = source.next(findings.installationOfOutbox().keySet());
     records.forEach(parking.triage::note);
     List<SourceRecord> sendable = sort(records);
     long end = ticker.nanos();

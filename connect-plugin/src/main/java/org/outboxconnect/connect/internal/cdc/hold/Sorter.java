@@ -9,9 +9,11 @@ import java.util.UUID;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
 import org.outboxconnect.connect.internal.cdc.change.Flag;
 import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.change.RowKey;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
@@ -142,7 +144,7 @@ final class Sorter {
   private static boolean isDiscarded(
       Triage.Event event, Map<UUID, List<HeldStore.Discard>> discards) {
     return !discards.isEmpty()
-        && !event.isFallbackRow()
+        && !event.isFromTable()
         && discards.getOrDefault(UUID.fromString(event.id()), List.of()).stream()
             .anyMatch(discard -> discard.covers(event.position().lsn(), tableOf(event)));
   }
@@ -184,9 +186,10 @@ final class Sorter {
   }
 
   private HeldStore.NewRow rowOf(Triage.Event event, Decision.Hold hold) {
-    // Store no position for a fallback row, because the position in its record is only a copy of
-    // the previous record's position.
-    Position position = event.isFallbackRow() ? Position.NONE : event.position();
+    // Store no position for a row from the table, because the position in its record is only a
+    // copy of the previous record's position.
+    RowKey key = CdcEvent.rowKeyOf(event.record());
+    Position position = event.isFromTable() ? Position.NONE : event.position();
     long commitMicros = position.transactionId() == 0 ? 0 : position.commitMicros();
     String topic = "";
     HeldStore.Columns stored;
@@ -201,6 +204,7 @@ final class Sorter {
         event.id(),
         tableOf(event),
         position.lsn(),
+        key == null ? null : key.position(),
         commitMicros,
         event.aggregateHash(),
         topic,

@@ -12,6 +12,7 @@ import java.util.regex.Pattern;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
 import org.outboxconnect.connect.internal.cdc.change.Flag;
 import org.outboxconnect.connect.internal.cdc.change.PayloadFormats;
@@ -86,6 +87,12 @@ public final class Triage {
 
     boolean isFallbackRow() {
       return record instanceof Flag.FlaggedRecord;
+    }
+
+    /** Whether the event was read from the outbox table, and so has no position in the slot. */
+    boolean isFromTable() {
+      return isFallbackRow()
+          || (record instanceof CdcEvent event && event.source() == CdcEvent.Source.TABLE);
     }
   }
 

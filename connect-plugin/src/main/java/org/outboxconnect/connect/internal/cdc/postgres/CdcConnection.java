@@ -11,6 +11,7 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.UnaryOperator;
 import org.outboxconnect.connect.internal.JdbcDriver;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.contract.internal.Queries;
@@ -80,10 +81,16 @@ public final class CdcConnection implements AutoCloseable {
   }
 
   public static CdcConnection open(CdcConfig config) throws SQLException {
+    return open(config, session -> session);
+  }
+
+  /** Opens a connection whose session settings differ from the usual ones. */
+  static CdcConnection open(CdcConfig config, UnaryOperator<SessionSettings> changes)
+      throws SQLException {
     CdcConnection database = new CdcConnection(connect(config, config.driverProperties()));
     try {
       database.timeOutAfter(TIMEOUT);
-      SESSION.apply(database.connection);
+      changes.apply(SESSION).apply(database.connection);
       return database;
     } catch (SQLException e) {
       database.close();

@@ -43,6 +43,9 @@ public final class DatabaseCheck {
         WHERE pubname = ? AND schemaname || '.' || tablename = ANY (?::text[]) AND 'created_at' <> ALL (attnames)) AS lacking (command)
       """;
 
+  /** The migration that has added the functions with which the connector settles rows. */
+  private static final int OLDEST_SCHEMA = 35;
+
   private static final String RECOVERY = "follow docs/operations/slot-recovery.md";
 
   public final List<Problem> problems = new ArrayList<>();
@@ -108,15 +111,14 @@ public final class DatabaseCheck {
   }
 
   private void requireCurrent(CdcConnection database, String installation) throws SQLException {
-    int oldest = Installations.OLDEST_OUTBOX;
-    if (Installations.isOlderThan(database.jdbc(), installation, "outbox", oldest)) {
+    if (Installations.isOlderThan(database.jdbc(), installation, "outbox", OLDEST_SCHEMA)) {
       problems.add(
           new Problem(
               CdcConfig.DATABASE,
               "the outbox in schema %s is older than V%d, so its events wait"
-                  .formatted(installation, oldest),
+                  .formatted(installation, OLDEST_SCHEMA),
               "run outboxctl install"));
-    } else if (!database.mayCall(installation, "outbox_cdc_hold")) {
+    } else if (!database.mayCall(installation, "outbox_cdc_settle")) {
       problems.add(
           new Problem(
               CdcConfig.USER,

@@ -3,6 +3,7 @@ package org.outboxconnect.connect.internal.cdc.postgres;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Chain;
@@ -12,7 +13,9 @@ import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
 import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+import org.outboxconnect.connect.internal.cdc.store.PendingStore;
 import org.outboxconnect.connect.internal.cdc.store.Probes;
+import org.outboxconnect.connect.internal.cdc.store.SettleStore;
 import org.outboxconnect.connect.internal.cdc.store.SlotStore;
 import org.outboxconnect.connect.internal.cdc.store.SpillStore;
 import org.outboxconnect.contract.internal.ExplicitTopics;
@@ -66,7 +69,9 @@ public final class PostgresCdcStore implements CdcStore {
   private final PostgresProbes probes;
   private final SlotStore slot;
   private final PostgresFallbackStore fallbackRows;
+  private final PendingStore pendingRows;
   private final ServerWatch watch;
+  private volatile @Nullable PostgresSettleStore settling;
 
   /** Connects to the database. */
   public PostgresCdcStore(CdcConfig config, Reader reader) throws SQLException {
@@ -77,7 +82,9 @@ public final class PostgresCdcStore implements CdcStore {
     this.catalog = new PostgresCatalog(database, config);
     this.probes = new PostgresProbes(database, config);
     this.slot = new PostgresSlotStore(database, probes, config);
-    this.fallbackRows = new PostgresFallbackStore(database, catalog, config);
+    PostgresRows rows = new PostgresRows(database, catalog, config);
+    this.fallbackRows = new PostgresFallbackStore(database, rows, config);
+    this.pendingRows = new PostgresPendingStore(database, rows, config);
     this.watch = new ServerWatch(config);
   }
 
@@ -163,6 +170,18 @@ public final class PostgresCdcStore implements CdcStore {
   }
 
   @Override
+  public PendingStore pendingRows() {
+    return pendingRows;
+  }
+
+  @Override
+  public SettleStore openSettling() throws SQLException {
+    PostgresSettleStore opened = PostgresSettleStore.open(database, config);
+    settling = opened;
+    return opened;
+  }
+
+  @Override
   public Catalog catalog() {
     return catalog;
   }
@@ -210,5 +229,9 @@ public final class PostgresCdcStore implements CdcStore {
   public void close() {
     watch.close();
     database.close();
+    PostgresSettleStore opened = settling;
+    if (opened != null) {
+      opened.settling().close();
+    }
   }
 }

@@ -1,28 +1,23 @@
 package org.outboxconnect.connect.internal.cdc.postgres;
 
 import java.sql.ResultSet;
-import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
-import org.jspecify.annotations.Nullable;
-import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
-import org.outboxconnect.connect.internal.cdc.change.Column;
-import org.outboxconnect.connect.internal.cdc.change.ColumnType;
 import org.outboxconnect.connect.internal.cdc.change.Flag;
+import org.outboxconnect.connect.internal.cdc.change.OutboxName;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
-import org.outboxconnect.connect.internal.cdc.store.Catalog;
 import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
 import org.outboxconnect.connect.internal.cdc.store.Moment;
+import org.outboxconnect.connect.internal.delivery.policy.Observation;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
@@ -55,48 +50,15 @@ final class PostgresFallbackStore implements FallbackStore {
       """
       SELECT lsn - '0/0', (extract(epoch FROM now()) * 1000000)::bigint,
         hashtextextended(ARRAY(
-          SELECT prrelid::regclass FROM pg_publication_rel
-          WHERE prpubid = (SELECT oid FROM pg_publication WHERE pubname = ?::name))::text, 0),
+          SELECT (p.oid, p.xmin, entry.oid, prrelid::regclass)
+          FROM pg_publication AS p LEFT JOIN pg_publication_rel AS entry ON prpubid = p.oid WHERE pubname = ?::name)::text, 0),
         %s
       FROM (SELECT pg_current_wal_insert_lsn() AS lsn FROM pg_get_replication_slots() WHERE slot_name = ?::name AND active) AS slot
       """;
 
-  private static final int BYTES_PER_PAGE = 4 << 20;
-
-  /**
-   * Finds the first of the given rows that does not fit into a page. A page is a group of rows that
-   * the relay reads in one query. The statement adds up the sizes of the rows, and returns the
-   * number of the row at which the sum exceeds the page's byte limit. It measures each row's text
-   * instead of its stored size, because a stored value can be compressed.
-   */
-  private static final String FIRST_ROW_BEYOND_PAGE =
-      """
-      SELECT number FROM (
-        SELECT number, sum((SELECT sum(octet_length(event.*::text)) FROM %s AS event WHERE id = given.id))
-          OVER (ORDER BY number ROWS UNBOUNDED PRECEDING) AS bytes
-        FROM unnest(?::uuid[]) WITH ORDINALITY AS given (id, number)) AS sized
-      WHERE bytes > ? LIMIT 1
-      """;
-
-  /**
-   * Reads the unpublished rows with the given IDs, with one lookup per ID. {@code OFFSET 0} forces
-   * that plan. Otherwise, PostgreSQL would read the whole index of the unpublished rows if the
-   * table has no planner statistics.
-   */
-  private static final String UNPUBLISHED_ROWS =
-      """
-      SELECT event.* FROM unnest(?::uuid[]) AS given (id), LATERAL (SELECT * FROM %s WHERE id = given.id OFFSET 0) AS event
-      WHERE event.published_at IS NULL
-      """;
-
-  private record Definition(
-      Flag.Table table, List<String> names, List<ColumnType> types, Map<String, Column> columns) {}
-
   private final CdcConnection database;
-  private final Catalog catalog;
   private final CdcConfig config;
-  private final ChangeEvents events;
-  private final Map<Definition, ChangeEvents.Table> tables = new HashMap<>();
+  private final PostgresRows rows;
 
   /**
    * Whether {@link #observe} has ever found that the table {@code outbox_fallback} of any
@@ -108,11 +70,10 @@ final class PostgresFallbackStore implements FallbackStore {
 
   private volatile boolean hasSeenActiveSlot;
 
-  PostgresFallbackStore(CdcConnection database, Catalog catalog, CdcConfig config) {
+  PostgresFallbackStore(CdcConnection database, PostgresRows rows, CdcConfig config) {
     this.database = database;
-    this.catalog = catalog;
     this.config = config;
-    this.events = new ChangeEvents(config);
+    this.rows = rows;
   }
 
   /**
@@ -173,7 +134,7 @@ final class PostgresFallbackStore implements FallbackStore {
                   .formatted(installation),
               row ->
                   new Flag(
-                      new Flag.Table(installation, row.getString(1), row.getString(2)),
+                      new OutboxName(installation, row.getString(1), row.getString(2)),
                       row.getLong(3),
                       row.getLong(4),
                       row.getString(5)),
@@ -190,30 +151,16 @@ final class PostgresFallbackStore implements FallbackStore {
   }
 
   @Override
-  public List<Flag> page(Flag.Table table, List<Flag> flags) throws SQLException {
-    if (flags.size() <= ROWS_OF_ANY_SIZE) {
-      return flags;
-    }
-    List<Integer> beyond =
-        database.query(
-            FIRST_ROW_BEYOND_PAGE.formatted(table.quotedName()),
-            row -> row.getInt(1),
-            flags.stream().map(Flag::id).toArray(String[]::new),
-            BYTES_PER_PAGE);
-    return beyond.isEmpty() ? flags : flags.subList(0, Math.max(1, beyond.get(0) - 1));
+  public List<Flag> page(OutboxName table, List<Flag> flags) throws SQLException {
+    return flags.subList(0, rows.fitting(table, flags.stream().map(Flag::id).toList()));
   }
 
   @Override
-  public Map<Flag, SourceRecord> read(Flag.Table table, List<Flag> flags, Position previous)
+  public Map<Flag, SourceRecord> read(OutboxName table, List<Flag> flags, Position previous)
       throws SQLException {
-    Map<String, Column> columns = catalog.columns(table.schema(), table.name());
     Map<String, List<Flag>> flagsById = flags.stream().collect(Collectors.groupingBy(Flag::id));
     Map<Flag, SourceRecord> records = new HashMap<>();
-    for (SourceRecord change :
-        database.query(
-            UNPUBLISHED_ROWS.formatted(table.quotedName()),
-            row -> change(row, table, columns, previous),
-            (Object) flags.stream().map(Flag::id).toArray(String[]::new))) {
+    for (SourceRecord change : rows.read(table, flags.stream().map(Flag::id).toList(), previous)) {
       Struct row = ((Struct) change.value()).getStruct("after");
       for (Flag flag : flagsById.getOrDefault(String.valueOf(row.get("id")), List.of())) {
         if (flag.position() == row.getInt64("position")) {
@@ -224,37 +171,17 @@ final class PostgresFallbackStore implements FallbackStore {
     return records;
   }
 
-  private SourceRecord change(
-      ResultSet row, Flag.Table table, Map<String, Column> columns, Position previous)
-      throws SQLException {
-    ResultSetMetaData metadata = row.getMetaData();
-    Map<String, ColumnType> types = new LinkedHashMap<>();
-    @Nullable Object[] values = new Object[metadata.getColumnCount()];
-    for (int i = 1; i <= values.length; i++) {
-      ColumnType type = ColumnType.withName(metadata.getColumnTypeName(i));
-      types.put(metadata.getColumnName(i), type);
-      values[i - 1] = type.read(row, i);
-    }
-    Definition definition =
-        new Definition(table, List.copyOf(types.keySet()), List.copyOf(types.values()), columns);
-    return events.fallbackRow(
-        tables.computeIfAbsent(
-            definition, same -> events.table(table.schema(), table.name(), types, columns)),
-        values,
-        previous);
-  }
-
   @Override
   public void delete(List<Flag> flags) throws SQLException {
-    for (Map.Entry<Flag.Table, List<Flag>> ofTable :
+    for (Map.Entry<OutboxName, List<Flag>> ofTable :
         flags.stream().collect(Collectors.groupingBy(Flag::table)).entrySet()) {
-      List<Flag> rows = ofTable.getValue();
+      List<Flag> own = ofTable.getValue();
       database.run(
           "SELECT %s.outbox_cdc_delivered(outbox, ?::pg_lsn[], ?::bigint[], ?::uuid[]) FROM to_regclass(?) AS outbox WHERE outbox IS NOT NULL"
               .formatted(ofTable.getKey().installation()),
-          rows.stream().map(flag -> PgOutput.lsnText(flag.lsn())).toArray(String[]::new),
-          rows.stream().mapToLong(Flag::position).toArray(),
-          rows.stream().map(Flag::id).toArray(String[]::new),
+          own.stream().map(flag -> PgOutput.lsnText(flag.lsn())).toArray(String[]::new),
+          own.stream().mapToLong(Flag::position).toArray(),
+          own.stream().map(Flag::id).toArray(String[]::new),
           ofTable.getKey().quotedName());
     }
   }

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.store.Baseline;
 import org.outboxconnect.connect.internal.cdc.store.HeldState;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
@@ -122,6 +123,21 @@ record PostgresHeldStore(CdcConnection database, String installation, String slo
   }
 
   @Override
+  public void sort(Baseline baseline) throws SQLException {
+    // It reads all held events of the outbox, which can take longer than the usual timeout.
+    database.whileDecoding(
+        () ->
+            database.query(
+                "SELECT %s.outbox_cdc_sort_held(?::text, ?::uuid, ?::regclass, ?)"
+                    .formatted(installation),
+                row -> true,
+                slot,
+                session,
+                baseline.outbox().quotedName(),
+                baseline.position()));
+  }
+
+  @Override
   public long lastSequence() throws SQLException {
     return database.one(
         "SELECT " + installation + ".outbox_cdc_hold(?::text, ?::uuid, '[]'::jsonb)",
@@ -135,6 +151,7 @@ record PostgresHeldStore(CdcConnection database, String installation, String slo
     if (row.lsn() != 0) {
       json.append(",\"lsn\":\"").append(PgOutput.lsnText(row.lsn())).append('"');
     }
+    json.append(",\"position\":").append(row.rowPosition());
     json.append(",\"unless_discarded\":true");
     if (row.commitMicros() != 0) {
       json.append(",\"micros\":").append(row.commitMicros());

@@ -15,6 +15,7 @@ import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.CheckedStruct;
+import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
 import org.outboxconnect.connect.internal.cdc.change.Position;
@@ -59,7 +60,7 @@ final class ChangeFilter {
    *     outbox while its Connect schema stays the same, so a copy is classified again in each
    *     transaction
    */
-  private record Verdict(Kind kind, Schema envelope, long copyIn) {}
+  private record Verdict(Kind kind, Schema envelope, String table, long copyIn) {}
 
   /**
    * The cached deadline for the logical decoding messages with one prefix.
@@ -115,21 +116,25 @@ final class ChangeFilter {
       throws SQLException, InterruptedException {
     Schema envelope = record.valueSchema();
     if (!(record.value() instanceof Struct change) || envelope.field("after") == null) {
-      return new Verdict(Kind.NOT_A_ROW, envelope, 0);
+      return new Verdict(Kind.NOT_A_ROW, envelope, "", 0);
     }
     List<String> columns =
         envelope.field("after").schema().fields().stream().map(Field::name).toList();
     String schema = change.getStruct("source").getString("schema");
     String table = change.getStruct("source").getString("table");
-    if (!outboxes.contains(ChangeInspector.tableOf(change))) {
+    String name = ChangeInspector.tableOf(change);
+    if (!outboxes.contains(name)) {
       if (!catalog.mayBeOutbox(schema, table, columns)) {
         return new Verdict(
-            table.equals("outbox_heartbeat") ? Kind.HEARTBEAT : Kind.OTHER_TABLE, envelope, 0);
+            table.equals("outbox_heartbeat") ? Kind.HEARTBEAT : Kind.OTHER_TABLE,
+            envelope,
+            name,
+            0);
       } else if (catalog.isCopy(schema, table, transactionId)) {
-        return new Verdict(Kind.OTHER_TABLE, envelope, transactionId);
+        return new Verdict(Kind.OTHER_TABLE, envelope, name, transactionId);
       }
     }
-    return new Verdict(Kind.EVENT, ChangeEvents.withOutboxColumns(envelope), 0);
+    return new Verdict(Kind.EVENT, ChangeEvents.withOutboxColumns(envelope), name, 0);
   }
 
   /**
@@ -137,9 +142,13 @@ final class ChangeFilter {
    * that change as an event.
    */
   @SuppressWarnings("ReferenceEquality") // Uses ==, because equals compares every field.
-  SourceRecord event(SourceRecord change) {
-    Schema envelope = requireNonNull(verdicts.get(change.valueSchema())).envelope;
-    return envelope == change.valueSchema() ? change : ChangeEvents.withEnvelope(change, envelope);
+  CdcEvent event(SourceRecord change) {
+    Verdict verdict = requireNonNull(verdicts.get(change.valueSchema()));
+    SourceRecord insert =
+        verdict.envelope == change.valueSchema()
+            ? change
+            : ChangeEvents.withEnvelope(change, verdict.envelope);
+    return new CdcEvent(insert, verdict.table, CdcEvent.Source.SLOT);
   }
 
   /**

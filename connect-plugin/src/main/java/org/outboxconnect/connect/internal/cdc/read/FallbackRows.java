@@ -16,6 +16,7 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
 import org.outboxconnect.connect.internal.cdc.change.Flag;
+import org.outboxconnect.connect.internal.cdc.change.OutboxName;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.store.Catalog;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
@@ -125,7 +126,7 @@ public final class FallbackRows {
       ticker.sleep(5);
       return List.of();
     }
-    Flag.Table table = waiting.getFirst().table();
+    OutboxName table = waiting.getFirst().table();
     List<Flag> due =
         store.page(
             table,

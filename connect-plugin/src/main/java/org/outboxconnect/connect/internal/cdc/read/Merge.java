@@ -6,14 +6,17 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.store.Catalog;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
+import org.outboxconnect.connect.internal.cdc.store.Moment;
 import org.outboxconnect.connect.internal.cdc.store.Probes;
 import org.outboxconnect.connect.internal.delivery.Receipt;
 
@@ -27,7 +30,7 @@ import org.outboxconnect.connect.internal.delivery.Receipt;
  * fallback rows that were written before it have been returned. This class also drops the changes
  * that an earlier session has delivered, and those that are not events.
  */
-public final class Merge {
+public final class Merge implements Records {
 
   private final Catalog catalog;
   private final ChangeEvents events;
@@ -39,6 +42,11 @@ public final class Merge {
 
   /** An earlier session has delivered the changes up to and including this position. */
   private final Position delivered;
+
+  /** Whether the stream has yet to reach the transaction of {@link #delivered}. */
+  private boolean isBeforeDelivered;
+
+  private Consumer<CdcEvent> onDelivered = event -> {};
 
   private final Deque<SourceRecord> changes = new ArrayDeque<>();
 
@@ -70,11 +78,28 @@ public final class Merge {
   }
 
   /**
-   * Returns the next records. One call returns either changes from the slot or fallback rows, but
-   * never a mix of both.
+   * Makes this class report each event that it drops because an earlier session has delivered it,
+   * so that the event's row can be settled.
    *
-   * @param outboxes the registered outboxes
+   * @param coversEarlierTransactions whether the slot is proven to contain the transaction of the
+   *     delivered position, and has not been advanced to it. All changes before that transaction
+   *     are then dropped too
    */
+  public void reportDelivered(Consumer<CdcEvent> listener, boolean coversEarlierTransactions) {
+    onDelivered = listener;
+    isBeforeDelivered = coversEarlierTransactions;
+  }
+
+  /**
+   * The state of the server at a moment after all changes that {@link #next} has returned were
+   * written.
+   */
+  public Moment moment() {
+    return fallback.queriedAt();
+  }
+
+  /** Returns either changes from the slot or fallback rows, but never a mix of both. */
+  @Override
   public List<SourceRecord> next(Set<String> outboxes) throws SQLException, InterruptedException {
     if (changes.isEmpty()) {
       changes.addAll(stream.poll());
@@ -105,21 +130,14 @@ public final class Merge {
    * {@link #next} may have returned only some of those changes so far. While the others are still
    * waiting, this method therefore does not pass the receipt on.
    */
+  @Override
   public void sent(Receipt receipt) {
     if (changes.isEmpty()) {
       stream.sent(receipt);
     }
   }
 
-  /**
-   * Returns the position of the last record that was created from a change of the slot. The caller
-   * uses this position as the offset of a record that has no position of its own, such as a held
-   * event that is sent later.
-   *
-   * <p>Once Connect has committed that offset, a restarted task assumes that the relay has dealt
-   * with all changes up to the position. Use the position only when every record that {@link #next}
-   * has returned has been passed on for sending or stored as a held event.
-   */
+  @Override
   public Position previous() {
     return previous;
   }
@@ -144,7 +162,12 @@ public final class Merge {
     Position position = Position.of(change);
     ChangeFilter.Kind kind = filter.kindOf(change, position, outboxes);
     boolean isProbe = kind == ChangeFilter.Kind.EVENT && !probes.noteRow(change, position);
-    if (isProbe || position.isCoveredBy(delivered)) {
+    if (isDelivered(position)) {
+      if (kind == ChangeFilter.Kind.EVENT && !isProbe) {
+        onDelivered.accept(filter.event(change));
+      }
+      return null;
+    } else if (isProbe) {
       return null;
     }
     return switch (kind) {
@@ -153,6 +176,15 @@ public final class Merge {
       case EVENT -> fallback.deduplicate(filter.event(change), position);
       case NOT_A_ROW -> filter.unlessForeignMessage(change, position, fallback.queriedAt().lsn());
     };
+  }
+
+  private boolean isDelivered(Position position) {
+    // The LSN ends the skipping even if the stream should never show the delivered transaction.
+    isBeforeDelivered =
+        isBeforeDelivered
+            && !position.sharesTransactionWith(delivered)
+            && position.commitLsn() < delivered.commitLsn();
+    return isBeforeDelivered || position.isCoveredBy(delivered);
   }
 
   /**

@@ -60,6 +60,14 @@ public final class Slot {
     private long storedBeforeLsn;
   }
 
+  /**
+   * The position up to which an earlier session has delivered the slot's changes.
+   *
+   * @param isVerified whether the slot is proven to contain the position's transaction. Otherwise,
+   *     the position covers only changes of its own transaction
+   */
+  public record Delivered(Position position, boolean isVerified) {}
+
   private final SpillWait wait;
   private final SlotStore store;
   private final CdcConfig config;
@@ -77,16 +85,29 @@ public final class Slot {
    * @return the offset if it can be used to suppress duplicates, otherwise {@link Position#NONE}
    */
   public Position resume(Position stored) throws SQLException {
+    Delivered delivered = verify(stored);
+    if (delivered.isVerified) {
+      advanceTo(delivered.position);
+    }
+    return delivered.position;
+  }
+
+  /**
+   * Checks the offset that Connect has stored, like {@link #resume}, but does not move the slot.
+   */
+  public Delivered verify(Position stored) throws SQLException {
     long confirmed = store.idlePosition();
     if (!stored.isFrom(config)) {
-      return Position.NONE;
+      return new Delivered(Position.NONE, false);
     }
     if (stored.commitLsn() > confirmed) {
       try {
         if (!store.contains(stored)) {
-          return store.precedesRetirement(stored)
-              ? Position.NONE
-              : rejectOffset(otherHistory(stored, confirmed));
+          return new Delivered(
+              store.precedesRetirement(stored)
+                  ? Position.NONE
+                  : rejectOffset(otherHistory(stored, confirmed)),
+              false);
         }
       } catch (SQLException e) {
         if (!isOverALimit(e)) {
@@ -100,9 +121,9 @@ public final class Slot {
         // Return the unverified offset without advancing the slot. The caller uses the offset to
         // skip duplicates, but cannot skip a new event by mistake. It skips a change only if its
         // transaction has the same ID and commit time as the offset's transaction.
-        return stored;
+        return new Delivered(stored, false);
       }
-      advanceTo(stored);
+      return new Delivered(stored, true);
     } else if (stored.isFromDebezium()
         && stored.commitLsn() > 0
         && stored.commitLsn() < confirmed) {
@@ -117,7 +138,7 @@ public final class Slot {
                   PgOutput.lsnText(confirmed),
                   PgOutput.lsnText(stored.commitLsn())));
     }
-    return stored;
+    return new Delivered(stored, false);
   }
 
   /**

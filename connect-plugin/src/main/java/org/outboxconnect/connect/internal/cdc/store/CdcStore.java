@@ -71,6 +71,11 @@ public interface CdcStore extends AutoCloseable {
 
   FallbackStore fallbackRows();
 
+  PendingStore pendingRows();
+
+  /** Opens the second connection, which ends with this instance. Call it once. */
+  SettleStore openSettling() throws SQLException;
+
   Catalog catalog();
 
   Probes probes();

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.Flag;
+import org.outboxconnect.connect.internal.cdc.change.OutboxName;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 
 /**
@@ -69,7 +70,7 @@ public interface FallbackStore {
    * Returns the first flags of the list, limited so that their fallback rows fit into the heap
    * together. The result has at least one flag.
    */
-  default List<Flag> page(Flag.Table table, List<Flag> flags) throws SQLException {
+  default List<Flag> page(OutboxName table, List<Flag> flags) throws SQLException {
     return flags.subList(0, Math.min(flags.size(), ROWS_OF_ANY_SIZE));
   }
 
@@ -77,7 +78,7 @@ public interface FallbackStore {
    * Reads the rows of these flags, and returns a record for each row that is still unpublished.
    * Every record gets the given offset.
    */
-  Map<Flag, SourceRecord> read(Flag.Table table, List<Flag> flags, Position offset)
+  Map<Flag, SourceRecord> read(OutboxName table, List<Flag> flags, Position offset)
       throws SQLException;
 
   /**

@@ -54,13 +54,16 @@ public interface HeldStore {
    *
    * @param table the event's outbox as {@code schema.table}, or null if the event does not name a
    *     table
-   * @param lsn the LSN of the event, or 0 for a fallback row
+   * @param lsn the LSN of the event, or 0 if it was read from the table
+   * @param rowPosition the position of the event's row; null if it is unknown, and for a fallback
+   *     row
    * @param commitMicros the commit time of the event's transaction, or 0 if that time is unknown
    */
   record NewRow(
       String id,
       @Nullable String table,
       long lsn,
+      @Nullable Long rowPosition,
       long commitMicros,
       long aggregate,
       String topic,
@@ -180,6 +183,12 @@ public interface HeldStore {
    * order of the two.
    */
   long append(List<NewRow> rows) throws SQLException;
+
+  /**
+   * Orders the events up to a baseline by their rows' positions, ahead of the later events of their
+   * aggregates. No slot repeats such an event, so {@link #append} cannot restore its order.
+   */
+  void sort(Baseline baseline) throws SQLException;
 
   /**
    * The highest sequence number that was ever given out. Only a restore of the database lowers it.

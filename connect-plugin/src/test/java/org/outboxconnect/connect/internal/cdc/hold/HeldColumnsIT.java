@@ -61,6 +61,7 @@ class HeldColumnsIT {
                   row.getString("id"),
                   "public.outbox",
                   1,
+                  null,
                   0,
                   7,
                   "t",

@@ -125,6 +125,8 @@ public record OutboxProblem(String code, String text) {
       case "publication_name" ->
           "choose a new name in lower case, as in "
               + outboxctl.withConnect("recover", "--publication outbox_events");
+      case "rows_unsettled" ->
+          "correct the trigger or rule on the outbox, or end the transaction that locks its rows";
       case "probe_lost" ->
           "wait for the running connector to clear this; if it lasts, check the publication and update PostgreSQL (docs/compatibility.md)";
       case "held_stranded" ->

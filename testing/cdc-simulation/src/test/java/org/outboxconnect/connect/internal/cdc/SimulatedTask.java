@@ -40,7 +40,7 @@ public final class SimulatedTask {
             delivery.gate(),
             progress,
             source.parking(delivery, progress.parking));
-    this.relay = source.start(delivery, services, () -> new Session(services, database.get()));
+    this.relay = source.start(delivery, services, () -> Session.open(services, database.get()));
   }
 
   public List<SourceRecord> poll() throws InterruptedException {

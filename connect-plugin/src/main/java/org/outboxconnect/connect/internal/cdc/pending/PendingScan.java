@@ -1,0 +1,157 @@
+package org.outboxconnect.connect.internal.cdc.pending;
+
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.outboxconnect.connect.internal.cdc.change.OutboxName;
+import org.outboxconnect.connect.internal.cdc.store.PendingStore;
+
+/**
+ * Finds an outbox's waiting rows in the order of their positions, including rows that commit late.
+ *
+ * <p>Suppose that event A was committed before event B was inserted. A then has the lower position,
+ * and every query that sees B also sees A. A cursor that only moves forward could still miss A,
+ * because it may have passed A's position while A was uncommitted. This class therefore remembers
+ * the open writers, each with a position that its rows must exceed. When such a writer has ended,
+ * the cursor returns to that position. While the writer stays open, no range is read twice.
+ */
+final class PendingScan {
+
+  /** Supplies the positions in a range whose rows the relay has already read. */
+  interface Known {
+    long[] positions(long after, long until);
+  }
+
+  private record Open(PendingStore.Writer writer, long after) {}
+
+  private final PendingStore store;
+  private final OutboxName outbox;
+  private final long start;
+  private Map<String, Open> open = Map.of();
+
+  /** Each row up to this position has been found, is known, or belongs to an open writer. */
+  private long cursor;
+
+  /** The outbox's last position when the writers were last listed. */
+  private long lastPosition = Long.MIN_VALUE;
+
+  /** The position up to which the last query has found all visible rows. */
+  private long reached;
+
+  PendingScan(PendingStore store, OutboxName outbox, long start) {
+    this.store = store;
+    this.outbox = outbox;
+    this.start = start;
+    this.cursor = start;
+    this.reached = start;
+  }
+
+  /**
+   * Returns the next waiting rows up to a position. Each earlier row that was visible together with
+   * them has been returned before, or is known. Repeat the call until {@link #hasReached} is true.
+   */
+  List<PendingStore.Row> next(long until, Known known) throws SQLException {
+    listWriters();
+    long after = cursor;
+    PendingStore.Page page =
+        after >= until
+            ? new PendingStore.Page(List.of(), until)
+            : store.page(outbox, after, until, known.positions(after, until));
+    if (mayHaveCommittedBelow(after)) {
+      // The page can have a later event of an aggregate that such a writer has written too.
+      reached = cursor;
+      return List.of();
+    }
+    reached = page.until();
+    // A row above the last position can belong to a writer that has begun since the listing.
+    cursor = Math.max(after, Math.min(page.until(), lastPosition));
+    return page.rows();
+  }
+
+  private void listWriters() throws SQLException {
+    PendingStore.Writers now = store.writers(outbox);
+    if (now.lastPosition() < lastPosition) {
+      rewind(); // The sequence was reset.
+      lastPosition = Long.MIN_VALUE;
+    }
+    long afterOfNew = Math.max(cursor, lastPosition);
+    Map<String, Open> ended = new HashMap<>(open);
+    now.open().forEach(writer -> ended.remove(writer.name()));
+    long afterOfEnded =
+        ended.values().stream().mapToLong(Open::after).reduce(afterOfNew, Math::min);
+    Map<String, Open> listed = new HashMap<>();
+    for (PendingStore.Writer writer : now.open()) {
+      Open known = open.get(writer.name());
+      // A transaction that has just been prepared looks like a new one.
+      long after = known != null ? known.after : writer.isPrepared() ? afterOfEnded : afterOfNew;
+      listed.put(writer.name(), new Open(writer, after));
+    }
+    cursor = Math.min(cursor, afterOfEnded);
+    open = listed;
+    lastPosition = now.lastPosition();
+  }
+
+  /**
+   * Whether a writer of rows up to this position has ended since the listing. If so, the cursor
+   * returns to that writer's position. A transaction becomes visible just before it releases its
+   * locks, so only a snapshot can tell.
+   */
+  private boolean mayHaveCommittedBelow(long position) throws SQLException {
+    if (!hasWriterBelow(position)) {
+      return false;
+    }
+    PendingStore.Snapshot snapshot = store.snapshot();
+    // A writer without an ID has committed nothing if it is still listed without one.
+    List<PendingStore.Writer> unchanged =
+        open.values().stream().anyMatch(each -> each.writer.transactionId() == 0)
+            ? store.writers(outbox).open()
+            : List.of();
+    for (Open each : List.copyOf(open.values())) {
+      long id = each.writer.transactionId();
+      if (id == 0 && !unchanged.contains(each.writer)) {
+        cursor = Math.min(cursor, each.after);
+      } else if (id != 0 && snapshot.hasEnded(id)) {
+        cursor = Math.min(cursor, each.after);
+        // Its rows are visible from now on, however long it is still listed.
+        open.put(each.writer.name(), new Open(each.writer, Long.MAX_VALUE));
+      }
+    }
+    return cursor < position;
+  }
+
+  /** Whether an open writer can still commit a row up to this position. */
+  private boolean hasWriterBelow(long position) {
+    return open.values().stream().anyMatch(each -> each.after < position);
+  }
+
+  /** Whether the last call of {@link #next} has found all visible rows up to this position. */
+  boolean hasReached(long position) {
+    return reached >= position;
+  }
+
+  /**
+   * The last position that the table's sequence had handed out at the last call of {@link #next}.
+   */
+  long lastPosition() {
+    return lastPosition;
+  }
+
+  /** Whether each row up to this position has been found, and no further one can appear. */
+  boolean isComplete(long position) {
+    return cursor >= position && !hasWriterBelow(position);
+  }
+
+  /** Moves the cursor over the positions that directly follow it, whose rows are known. */
+  void pass(long[] sortedPositions) {
+    for (long position : sortedPositions) {
+      if (position - 1 == cursor) {
+        cursor = position;
+      }
+    }
+  }
+
+  void rewind() {
+    cursor = start;
+  }
+}

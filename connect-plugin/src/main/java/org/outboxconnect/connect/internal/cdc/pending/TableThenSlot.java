@@ -1,0 +1,306 @@
+package org.outboxconnect.connect.internal.cdc.pending;
+
+import static java.util.Objects.requireNonNull;
+
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.apache.kafka.connect.errors.RetriableException;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
+import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
+import org.outboxconnect.connect.internal.cdc.change.Flag;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.change.RowKey;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.read.Merge;
+import org.outboxconnect.connect.internal.cdc.read.Records;
+import org.outboxconnect.connect.internal.cdc.store.Baseline;
+import org.outboxconnect.connect.internal.cdc.store.CdcStore;
+import org.outboxconnect.connect.internal.cdc.store.PendingStore;
+import org.outboxconnect.relay.internal.engine.Ticker;
+
+/**
+ * Turns the waiting rows up to the baselines and the slot's changes into one ordered sequence.
+ *
+ * <p>The changes of a batch wait in a buffer for three steps:
+ *
+ * <ol>
+ *   <li>While a row up to a baseline can still appear, a pass over the tables sends such rows
+ *       first. The pass begins when the batch's transactions are visible.
+ *   <li>If an event would overtake a row that the slot has not delivered, more changes are read,
+ *       until that row has arrived or is known to be missed. A missed row ends the session, and the
+ *       next one gets new baselines.
+ *   <li>Changes up to a baseline are dropped if the table has supplied their events.
+ * </ol>
+ */
+public final class TableThenSlot implements Records {
+
+  /**
+   * The limits of the buffer. At a limit, the slot's order stands, because a healthy slot has to
+   * keep the order of commits. A missed row is then sent later.
+   */
+  private static final int MAX_BUFFERED = 8_192;
+
+  private static final long MAX_BUFFERED_BYTES = 32 << 20;
+
+  private enum Step {
+    READ_SLOT,
+    AWAIT_COMMITS,
+    READ_TABLES
+  }
+
+  private final List<Baseline> baselines;
+  private final Map<String, Baseline> baselineOf = new HashMap<>();
+  private final Map<String, MissedRows> missed = new LinkedHashMap<>();
+  private final CdcStore store;
+  private final Merge slot;
+  private final TablePass pass;
+  private final UnsettledRows unsettled;
+  private final ChangeInspector inspector;
+  private final Duration sweepInterval;
+  private final Ticker ticker;
+  private final List<CdcEvent> delivered = new ArrayList<>();
+  private List<SourceRecord> buffer = new ArrayList<>();
+  private Step step = Step.READ_TABLES;
+  private Position previous;
+  private long streamedLsn;
+  private long nextSweepNanos;
+  private @Nullable Long checkedPublication;
+
+  /**
+   * @param isOffsetVerified whether the slot's changes before the stored offset are proven to be
+   *     delivered
+   */
+  public TableThenSlot(
+      List<Baseline> baselines,
+      Merge slot,
+      boolean isOffsetVerified,
+      CdcStore store,
+      UnsettledRows unsettled,
+      CdcConfig config,
+      Ticker ticker) {
+    this.baselines = baselines;
+    this.store = store;
+    this.slot = slot;
+    this.pass = new TablePass(baselines, store, unsettled, ticker);
+    this.unsettled = unsettled;
+    this.inspector = new ChangeInspector(config.given());
+    this.sweepInterval = config.heartbeatInterval();
+    this.ticker = ticker;
+    this.previous = slot.previous();
+    this.nextSweepNanos = ticker.nanos();
+    for (Baseline baseline : baselines) {
+      String name = baseline.outbox().plainName();
+      baselineOf.put(name, baseline);
+      if (!baseline.isInfinite()) {
+        missed.put(
+            name,
+            new MissedRows(baseline, store, (after, until) -> read(name, after, until), ticker));
+      }
+    }
+    slot.reportDelivered(delivered::add, isOffsetVerified);
+  }
+
+  @Override
+  public List<SourceRecord> next(Set<String> outboxes) throws SQLException, InterruptedException {
+    if (step == Step.READ_SLOT) {
+      readSlot(outboxes);
+      step = Step.AWAIT_COMMITS;
+    }
+    if (step == Step.AWAIT_COMMITS) {
+      if (!isPublicationUnchanged() || !areCommitsVisible()) {
+        ticker.sleep(1);
+        return List.of();
+      }
+      pass.begin();
+      step = Step.READ_TABLES;
+    }
+    List<SourceRecord> rows = pass.next(previous);
+    if (!rows.isEmpty() || pass.isRunning()) {
+      return rows;
+    }
+    step = Step.READ_SLOT;
+    var unused = store.runUnlessLocked(this::searchMissedRows);
+    return mustReadAhead() ? List.of() : takeBuffer();
+  }
+
+  private void readSlot(Set<String> outboxes) throws SQLException, InterruptedException {
+    List<SourceRecord> changes = slot.next(outboxes);
+    for (SourceRecord change : changes) {
+      if (change instanceof Flag.FlaggedRecord) {
+        throw new RetriableException("A fallback row has appeared");
+      }
+      streamedLsn = Math.max(streamedLsn, Position.of(change).lsn());
+    }
+    buffer.addAll(changes);
+    // The offset proves nothing about a row up to a baseline. Its event can have been held, and a
+    // restore can have undone that.
+    delivered.removeIf(this::isUpToBaseline);
+    unsettled.addAcknowledged(delivered);
+    missed.forEach(
+        (name, rows) -> {
+          rows.arrived(keysOf(eventsOf(name, delivered)));
+          rows.arrived(keysOf(eventsOf(name, changes)));
+        });
+    delivered.clear();
+  }
+
+  /**
+   * Throws if a change of the publication has made a baseline void. Returns false if that cannot be
+   * checked, because a table is locked.
+   */
+  private boolean isPublicationUnchanged() throws SQLException {
+    long version = slot.moment().publishedTables();
+    if (buffer.isEmpty() || (checkedPublication != null && checkedPublication == version)) {
+      return true;
+    }
+    return store.runUnlessLocked(
+        () -> {
+          if (!store.pendingRows().baselines(true).equals(baselines)) {
+            throw new RetriableException("The publication or the slot has changed");
+          }
+          checkedPublication = version;
+        });
+  }
+
+  /**
+   * Whether the tables show all buffered transactions, as far as that matters. The slot can deliver
+   * a transaction while its commit still waits for a synchronous standby.
+   */
+  private boolean areCommitsVisible() throws SQLException {
+    if (buffer.isEmpty()
+        || (pass.isFinished() && buffer.stream().noneMatch(this::isUpToBaseline))) {
+      return true;
+    }
+    PendingStore.Snapshot snapshot = store.pendingRows().snapshot();
+    return buffer.stream()
+        .mapToLong(change -> Position.of(change).transactionId())
+        .allMatch(id -> id == 0 || snapshot.hasEnded(id));
+  }
+
+  private void searchMissedRows() throws SQLException {
+    boolean isSweepDue = ticker.nanos() - nextSweepNanos >= 0;
+    if (isSweepDue) {
+      nextSweepNanos = ticker.nanos() + sweepInterval.toNanos();
+    }
+    for (MissedRows rows : missed.values()) {
+      Optional<RowKey> lost = rows.missedBefore(streamedLsn);
+      if (lost.isPresent()) {
+        store.pendingRows().baselines(false);
+        throw new RetriableException(
+            "The slot has missed event [%s] of %s, so the pending rows are read from the table"
+                .formatted(lost.get().id(), lost.get().outbox()));
+      } else if (!buffer.isEmpty()) {
+        rows.lookUpGaps();
+      }
+      if (isSweepDue) {
+        rows.sweep(pass.isFinished());
+      }
+    }
+  }
+
+  private boolean mustReadAhead() {
+    return missed.entrySet().stream()
+            .anyMatch(each -> each.getValue().wouldOvertake(eventsOf(each.getKey(), buffer)))
+        && buffer.size() < MAX_BUFFERED
+        && buffer.stream().mapToLong(inspector::size).sum() < MAX_BUFFERED_BYTES;
+  }
+
+  private List<SourceRecord> takeBuffer() throws SQLException {
+    Set<RowKey> supplied = new HashSet<>();
+    for (Baseline baseline : baselines) {
+      supplied.addAll(suppliedByTable(baseline));
+    }
+    List<SourceRecord> records = buffer;
+    buffer = new ArrayList<>();
+    if (!supplied.isEmpty()) {
+      records.removeIf(record -> supplied.contains(CdcEvent.rowKeyOf(record)));
+    }
+    if (!records.isEmpty()) {
+      previous = Position.of(records.get(records.size() - 1));
+    }
+    return records;
+  }
+
+  /**
+   * Returns the buffered rows up to a baseline whose events need not be sent. A row that is gone
+   * counts only if it was transient, because any other event may exist only in the WAL.
+   */
+  private List<RowKey> suppliedByTable(Baseline baseline) throws SQLException {
+    String name = baseline.outbox().plainName();
+    List<CdcEvent> events = eventsOf(name, buffer).stream().filter(this::isUpToBaseline).toList();
+    if (events.isEmpty()) {
+      return List.of();
+    }
+    // A row is settled before the task forgets it, so the task's own list has to be read first.
+    Set<RowKey> sent = Set.copyOf(unsettled.keys(name, Long.MIN_VALUE, baseline.position()));
+    List<RowKey> keys = keysOf(events);
+    List<PendingStore.RowState> states = store.pendingRows().states(baseline.outbox(), keys);
+    List<RowKey> supplied = new ArrayList<>();
+    for (int i = 0; i < keys.size(); i++) {
+      boolean isSupplied =
+          switch (states.get(i)) {
+            case DONE -> true;
+            case GONE -> events.get(i).isTransient();
+            case WAITING -> sent.contains(keys.get(i));
+          };
+      if (isSupplied) {
+        supplied.add(keys.get(i));
+      }
+    }
+    return supplied;
+  }
+
+  private boolean isUpToBaseline(SourceRecord record) {
+    RowKey key = CdcEvent.rowKeyOf(record);
+    Baseline baseline = key == null ? null : baselineOf.get(key.outbox());
+    return key != null && baseline != null && key.position() <= baseline.position();
+  }
+
+  /** The positions in a range whose rows are buffered, in flight or acknowledged. */
+  private long[] read(String outbox, long after, long until) {
+    return Stream.concat(
+            keysOf(eventsOf(outbox, buffer)).stream(),
+            unsettled.keys(outbox, after, until).stream())
+        .mapToLong(RowKey::position)
+        .filter(position -> position > after && position <= until)
+        .toArray();
+  }
+
+  /** The events of an outbox whose rows have a key. */
+  private static List<CdcEvent> eventsOf(String outbox, List<? extends SourceRecord> records) {
+    List<CdcEvent> events = new ArrayList<>(records.size());
+    for (SourceRecord record : records) {
+      if (record instanceof CdcEvent event
+          && event.rowKey() != null
+          && event.outbox().equals(outbox)) {
+        events.add(event);
+      }
+    }
+    return events;
+  }
+
+  private static List<RowKey> keysOf(List<CdcEvent> events) {
+    return events.stream().map(event -> requireNonNull(event.rowKey())).toList();
+  }
+
+  @Override
+  public Position previous() {
+    return previous;
+  }
+
+  @Override
+  public List<Baseline> baselines() {
+    return baselines;
+  }
+}

@@ -1,0 +1,253 @@
+package org.outboxconnect.connect.internal.cdc.postgres;
+
+import static java.util.Objects.requireNonNull;
+
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
+import org.outboxconnect.connect.internal.cdc.change.OutboxName;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.change.RowKey;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.store.Baseline;
+import org.outboxconnect.connect.internal.cdc.store.PendingStore;
+import org.outboxconnect.postgresql.internal.replication.PgOutput;
+import org.outboxconnect.postgresql.internal.replication.Standbys;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Calls the SQL functions that find the pending rows of a slot's outboxes, and repairs the slot.
+ */
+final class PostgresPendingStore implements PendingStore {
+
+  private static final Logger LOG = LoggerFactory.getLogger(PostgresPendingStore.class);
+
+  private static final int PAGE_ROWS = 2_000;
+
+  /**
+   * How long the connection of the only reader may be silent. The server then ends it, so that a
+   * frozen worker gives up its lock.
+   */
+  private static final String FROZEN_AFTER = "25s";
+
+  private static final String SNAPSHOT =
+      """
+      SELECT pg_snapshot_xmax(snapshot)::text::bigint, ARRAY(SELECT pg_snapshot_xip(snapshot)::text::bigint)
+      FROM pg_current_snapshot() AS snapshot
+      """;
+
+  private final CdcConnection database;
+  private final PostgresRows rows;
+  private final CdcConfig config;
+  private volatile List<String> installations = List.of();
+
+  PostgresPendingStore(CdcConnection database, PostgresRows rows, CdcConfig config) {
+    this.database = database;
+    this.rows = rows;
+    this.config = config;
+  }
+
+  @Override
+  public List<Baseline> baselines(boolean trustsSlot) throws SQLException {
+    List<Optional<Baseline>> found = new ArrayList<>();
+    // Without a slot, the check has found no active installation, and has checked no version.
+    for (String installation :
+        trustsSlot ? database.activeInstallations() : database.installations()) {
+      if (trustsSlot || database.mayCall(installation, "outbox_cdc_baselines")) {
+        found.addAll(
+            database.query(
+                "SELECT * FROM %s.outbox_cdc_baselines(?::text, ?::text, ?)"
+                    .formatted(installation),
+                row -> Optional.ofNullable(baselineOf(installation, row)),
+                config.slot(),
+                config.publication(),
+                trustsSlot));
+      }
+    }
+    List<Baseline> baselines =
+        found.contains(Optional.<Baseline>empty())
+            ? List.of()
+            : found.stream().map(Optional::orElseThrow).toList();
+    if (installations.isEmpty() && !baselines.isEmpty()) {
+      database.run("SELECT set_config('idle_session_timeout', ?, false)", FROZEN_AFTER);
+    }
+    installations =
+        baselines.stream().map(each -> each.outbox().installation()).distinct().toList();
+    if (database.activeInstallations().isEmpty()) {
+      database.noteActive(installations);
+    }
+    return baselines;
+  }
+
+  /** Returns null for the row with which an installation refuses the healing. */
+  private static @Nullable Baseline baselineOf(String installation, ResultSet row)
+      throws SQLException {
+    if (row.getString(1) == null) {
+      return null;
+    }
+    long position = row.getObject(3) == null ? Baseline.INFINITE : row.getLong(3);
+    return new Baseline(
+        new OutboxName(installation, row.getString(1), row.getString(2)),
+        position,
+        row.getObject(4) == null ? position : row.getLong(4));
+  }
+
+  @Override
+  public void recordConfirmation(long lsn) throws SQLException {
+    for (String installation : installations) {
+      database.run(
+          "SELECT %s.outbox_cdc_keep_baselines(?::text, ?::pg_lsn)".formatted(installation),
+          config.slot(),
+          PgOutput.lsnText(lsn));
+    }
+  }
+
+  @Override
+  public Writers writers(OutboxName outbox) throws SQLException {
+    return database.one(
+        "SELECT * FROM %s.outbox_cdc_writers(?::text, ?::regclass)"
+            .formatted(outbox.installation()),
+        row -> {
+          String[] names = (String[]) row.getArray(2).getArray();
+          Long[] ids = (Long[]) row.getArray(3).getArray();
+          Boolean[] arePrepared = (Boolean[]) row.getArray(4).getArray();
+          return new Writers(
+              row.getLong(1),
+              IntStream.range(0, names.length)
+                  .mapToObj(i -> new Writer(names[i], ids[i], arePrepared[i]))
+                  .toList());
+        },
+        config.slot(),
+        outbox.quotedName());
+  }
+
+  @Override
+  public Snapshot snapshot() throws SQLException {
+    return database.one(
+        SNAPSHOT,
+        row ->
+            new Snapshot(
+                (int) row.getLong(1),
+                Stream.of((Long[]) row.getArray(2).getArray())
+                    .map(Long::intValue)
+                    .collect(Collectors.toSet())));
+  }
+
+  @Override
+  public Page page(OutboxName outbox, long after, long until, long[] skipped) throws SQLException {
+    return database.one(
+        "SELECT positions, ids::text[], aggregates, scanned_until FROM %s.outbox_cdc_pending(?::text, ?::regclass, ?, ?, ?::bigint[], ?)"
+            .formatted(outbox.installation()),
+        row -> pageOf(outbox.plainName(), row),
+        config.slot(),
+        outbox.quotedName(),
+        after,
+        until,
+        skipped,
+        PAGE_ROWS);
+  }
+
+  private static Page pageOf(String outbox, ResultSet row) throws SQLException {
+    Long[] positions = (Long[]) row.getArray(1).getArray();
+    String[] ids = (String[]) row.getArray(2).getArray();
+    String[] aggregates = (String[]) row.getArray(3).getArray();
+    return new Page(
+        IntStream.range(0, positions.length)
+            .mapToObj(i -> new Row(new RowKey(outbox, positions[i], ids[i]), aggregates[i]))
+            .sorted(Comparator.comparingLong(each -> each.key().position()))
+            .toList(),
+        row.getLong(4));
+  }
+
+  @Override
+  public List<RowState> states(OutboxName outbox, List<RowKey> keys) throws SQLException {
+    return database.query(
+        "SELECT %s.outbox_cdc_row_states(?::text, ?::regclass, ?::bigint[], ?::uuid[])"
+            .formatted(outbox.installation()),
+        row -> RowState.valueOf(row.getString(1).toUpperCase(Locale.ROOT)),
+        config.slot(),
+        outbox.quotedName(),
+        keys.stream().mapToLong(RowKey::position).toArray(),
+        keys.stream().map(RowKey::id).toArray(String[]::new));
+  }
+
+  @Override
+  public long flush(OutboxName outbox) throws SQLException {
+    database.run(
+        "SELECT %s.outbox_cdc_keep_baselines(?::text, NULL::pg_lsn)"
+            .formatted(outbox.installation()),
+        config.slot());
+    return Standbys.flushedLsn(database.jdbc());
+  }
+
+  @Override
+  public Events read(OutboxName outbox, List<RowKey> keys, Position offset) throws SQLException {
+    List<String> ids = keys.stream().map(RowKey::id).toList();
+    int count = rows.fitting(outbox, ids);
+    Map<RowKey, SourceRecord> byKey = new HashMap<>();
+    String name = outbox.plainName();
+    for (SourceRecord change : rows.read(outbox, ids.subList(0, count), offset)) {
+      CdcEvent event = new CdcEvent(change, name, CdcEvent.Source.TABLE);
+      byKey.put(requireNonNull(event.rowKey()), event);
+    }
+    return new Events(
+        count,
+        keys.subList(0, count).stream()
+            .filter(byKey::containsKey)
+            .map(key -> requireNonNull(byKey.get(key)))
+            .toList());
+  }
+
+  @Override
+  public void repairSlot() throws SQLException {
+    String fault = null;
+    for (String installation : installations) {
+      fault =
+          database
+              .one(
+                  "SELECT %s.outbox_cdc_slot_fault(?::text, ?::text)".formatted(installation),
+                  row -> Optional.ofNullable(row.getString(1)),
+                  config.slot(),
+                  config.publication())
+              .orElse(null);
+      if (fault == null) {
+        return;
+      }
+    }
+    if (fault == null) {
+      return;
+    } else if (!fault.equals("slot_missing")) {
+      // This connection has the reader's lock, so no other task can have replaced the slot.
+      database.run("SELECT pg_drop_replication_slot(?::name)", config.slot());
+    }
+    LOG.warn(
+        "Creating slot [{}] again ({}). This waits for all open transactions",
+        config.slot(),
+        fault);
+    createSlot();
+  }
+
+  private void createSlot() throws SQLException {
+    try (CdcConnection creating =
+        CdcConnection.open(config, session -> session.with("lock_timeout", "0"))) {
+      // The failover flag lets a standby that synchronizes slots take this one over.
+      String call =
+          "SELECT pg_create_logical_replication_slot(?::name, 'pgoutput'%s)"
+              .formatted(creating.major() >= 17 ? ", false, false, true" : "");
+      creating.whileDecoding(() -> creating.query(call, row -> true, config.slot()));
+    }
+  }
+}

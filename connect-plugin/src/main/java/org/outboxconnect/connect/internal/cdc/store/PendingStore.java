@@ -1,0 +1,109 @@
+package org.outboxconnect.connect.internal.cdc.store;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Set;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.internal.cdc.change.OutboxName;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.change.RowKey;
+
+/**
+ * Gives the CDC relay access to the pending rows of its outboxes. A row is <i>pending</i> until it
+ * is settled. It is <i>waiting</i> if, in addition, its event is neither held nor known to the
+ * database as acknowledged.
+ */
+public interface PendingStore {
+
+  /** How many code points of an aggregate's ID a {@link Row} has. */
+  int AGGREGATE_PREFIX = 100;
+
+  /** A waiting row, with the beginning of its aggregate's ID. */
+  record Row(RowKey key, String aggregatePrefix) {}
+
+  /**
+   * The waiting rows of a range, in the order of their positions.
+   *
+   * @param until the position up to which the page has all waiting rows that were visible
+   */
+  record Page(List<Row> rows, long until) {}
+
+  /**
+   * An open transaction that writes to an outbox.
+   *
+   * @param name identifies the transaction. It changes when the transaction is prepared
+   * @param transactionId 0 if the transaction has no ID yet
+   */
+  record Writer(String name, long transactionId, boolean isPrepared) {}
+
+  /** The last position of an outbox, and all transactions that can still commit a row up to it. */
+  record Writers(long lastPosition, List<Writer> open) {}
+
+  /**
+   * Says which transactions had ended at one moment. IDs are compared in 32 bits, as the slot
+   * delivers them.
+   *
+   * @param next the ID from which no transaction had ended
+   * @param running the lower IDs whose transactions had not ended
+   */
+  record Snapshot(int next, Set<Integer> running) {
+
+    public boolean hasEnded(long transactionId) {
+      return (int) transactionId - next < 0 && !running.contains((int) transactionId);
+    }
+  }
+
+  enum RowState {
+    WAITING,
+    /** The row is published, held or acknowledged. */
+    DONE,
+    GONE
+  }
+
+  /**
+   * The events of the first rows of a list.
+   *
+   * @param keys how many keys of the list the result covers. A row that is not pending any more has
+   *     no event
+   */
+  record Events(int keys, List<SourceRecord> events) {}
+
+  /**
+   * Makes this connection the only reader of the slot's outboxes, and returns their baselines. A
+   * baseline that no longer applies is replaced. The result is empty if the relay may not read rows
+   * from the tables.
+   *
+   * @param trustsSlot false makes all baselines infinite
+   */
+  List<Baseline> baselines(boolean trustsSlot) throws SQLException;
+
+  /** Keeps the baselines valid although the slot moves. Call it before confirming the LSN. */
+  void recordConfirmation(long lsn) throws SQLException;
+
+  Writers writers(OutboxName outbox) throws SQLException;
+
+  Snapshot snapshot() throws SQLException;
+
+  /**
+   * Returns the waiting rows after a position, up to {@code until} or a limit.
+   *
+   * @param skipped positions to leave out
+   */
+  Page page(OutboxName outbox, long after, long until, long[] skipped) throws SQLException;
+
+  /** Returns the state of each row, in the order of the keys. */
+  List<RowState> states(OutboxName outbox, List<RowKey> keys) throws SQLException;
+
+  /** Makes all visible commits durable on this server, and returns an LSN after them. */
+  long flush(OutboxName outbox) throws SQLException;
+
+  /** Reads as many of the rows as fit into the heap together. Each record gets the given offset. */
+  Events read(OutboxName outbox, List<RowKey> keys, Position offset) throws SQLException;
+
+  /**
+   * Drops the slot if it is invalidated or undecodable, and creates it if it is missing and its
+   * publication works. The creation waits for all open transactions of the server, but does not
+   * block this store's other methods.
+   */
+  void repairSlot() throws SQLException;
+}

@@ -1,0 +1,192 @@
+package org.outboxconnect.simulation;
+
+import java.sql.SQLException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.LongStream;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
+import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
+import org.outboxconnect.connect.internal.cdc.change.OutboxName;
+import org.outboxconnect.connect.internal.cdc.change.Position;
+import org.outboxconnect.connect.internal.cdc.change.RowKey;
+import org.outboxconnect.connect.internal.cdc.store.Baseline;
+import org.outboxconnect.connect.internal.cdc.store.PendingStore;
+import org.outboxconnect.simulation.TableLocks.Table;
+
+/** The pending rows of a {@link MemoryServer}. */
+final class MemoryPendingStore implements PendingStore {
+
+  final MemoryServer server;
+
+  private final MemoryStore store;
+  private final ChangeEvents events;
+  private ChangeEvents.Table table;
+
+  MemoryPendingStore(MemoryStore store) {
+    this.store = store;
+    this.server = store.server;
+    this.events = new ChangeEvents(store.config);
+  }
+
+  @Override
+  public List<Baseline> baselines(boolean trustsSlot) throws SQLException {
+    if (!store.connected().heals) {
+      return List.of();
+    }
+    store.using(Table.REGISTRY);
+    if (server.tableReader != null
+        && server.tableReader.isOpen()
+        && !server.tableReader.equals(store)) {
+      throw new SQLException("Another task reads the outbox", "55006");
+    }
+    server.tableReader = store;
+    boolean isUsable = server.slot() != null && server.tables().isPublished;
+    Ledger.require(
+        trustsSlot || !store.hasRegistered() || !isValid() || server.hasMissedRows,
+        "The sweep has found a row although the slot is healthy");
+    if (!isUsable || !trustsSlot) {
+      replace(null);
+    } else if (!isValid() && !isKeptByDefect()) {
+      replace(
+          new Tables.StoredBaseline(
+              server.lastPosition,
+              server.tables().publicationVersion,
+              server.slot().confirmedLsn()));
+    }
+    Tables.StoredBaseline stored = server.tables().baseline;
+    long position = stored == null ? Baseline.INFINITE : stored.position();
+    return List.of(new Baseline(MemoryServer.OUTBOX, position, position));
+  }
+
+  private boolean isValid() {
+    Tables.StoredBaseline stored = server.tables().baseline;
+    return stored != null
+        && server.slot() != null
+        && stored.confirmedLsn() >= server.slot().confirmedLsn()
+        && stored.publicationVersion() == server.tables().publicationVersion;
+  }
+
+  /** Makes the stored baseline valid again, if the planted defect overlooks what has changed. */
+  private boolean isKeptByDefect() {
+    Tables.StoredBaseline stored = server.tables().baseline;
+    long version = server.tables().publicationVersion;
+    Defect overlooking =
+        stored != null && stored.publicationVersion() == version
+            ? Defect.KEEPS_THE_BASELINE_OF_A_MOVED_SLOT
+            : Defect.KEEPS_THE_BASELINE_OF_A_CHANGED_PUBLICATION;
+    if (stored == null || server.defect != overlooking) {
+      return false;
+    }
+    replace(new Tables.StoredBaseline(stored.position(), version, server.slot().confirmedLsn()));
+    return true;
+  }
+
+  private void replace(Tables.StoredBaseline baseline) {
+    if (!Objects.equals(baseline, server.tables().baseline)) {
+      server.update(tables -> tables.baseline = baseline);
+      store.schedule.note("baseline " + baseline);
+    }
+  }
+
+  @Override
+  public void recordConfirmation(long lsn) throws SQLException {
+    Tables.StoredBaseline stored = store.connected().tables().baseline;
+    if (stored != null
+        && server.slot() != null
+        && stored.confirmedLsn() >= server.slot().confirmedLsn()) {
+      long confirmed = Math.max(stored.confirmedLsn(), lsn);
+      server.update(
+          tables ->
+              tables.baseline =
+                  new Tables.StoredBaseline(
+                      stored.position(), stored.publicationVersion(), confirmed));
+    }
+  }
+
+  @Override
+  public Writers writers(OutboxName outbox) throws SQLException {
+    store.using(Table.REGISTRY);
+    return new Writers(
+        server.lastPosition,
+        server.writers().stream().map(MemoryServer.Transaction::asWriter).toList());
+  }
+
+  @Override
+  public Snapshot snapshot() throws SQLException {
+    return store.connected().snapshot();
+  }
+
+  @Override
+  public Page page(OutboxName outbox, long after, long until, long[] skipped) throws SQLException {
+    List<Event> examined =
+        store.using(Table.REGISTRY, Table.HELD).tables().outbox.values().stream()
+            .filter(row -> !server.invisible.containsKey(row.commitLsn()))
+            .map(Tables.OutboxRow::event)
+            .filter(event -> event.number() > after && event.number() <= until)
+            .sorted(Comparator.comparingInt(Event::number))
+            .limit(store.pageRows)
+            .toList();
+    return new Page(
+        examined.stream()
+            .filter(event -> LongStream.of(skipped).noneMatch(known -> known == event.number()))
+            .filter(this::isWaiting)
+            .map(event -> new Row(keyOf(event), event.aggregateId()))
+            .toList(),
+        examined.size() < store.pageRows ? until : examined.get(examined.size() - 1).number());
+  }
+
+  private boolean isWaiting(Event event) {
+    return !server.tables().isHeld(event.id())
+        && !server.tables().unsettled.containsKey(keyOf(event));
+  }
+
+  private static RowKey keyOf(Event event) {
+    return new RowKey(MemoryServer.OUTBOX.plainName(), event.number(), event.rowId());
+  }
+
+  @Override
+  public List<RowState> states(OutboxName outbox, List<RowKey> keys) throws SQLException {
+    store.using(Table.REGISTRY, Table.HELD);
+    return keys.stream().map(this::stateOf).toList();
+  }
+
+  private RowState stateOf(RowKey key) {
+    boolean isMarked = key.position() > 0 && server.tables().marked.get((int) key.position());
+    return server
+        .visibleRow(key)
+        .map(event -> isWaiting(event) ? RowState.WAITING : RowState.DONE)
+        .orElse(isMarked ? RowState.DONE : RowState.GONE);
+  }
+
+  @Override
+  public long flush(OutboxName outbox) throws SQLException {
+    return store.connected().flushedLsn();
+  }
+
+  @Override
+  public Events read(OutboxName outbox, List<RowKey> keys, Position offset) throws SQLException {
+    store.connected();
+    table = table == null ? Wire.outbox(events) : table;
+    int count = store.schedule.between(1, keys.size());
+    List<Event> rows =
+        keys.subList(0, count).stream().flatMap(key -> server.visibleRow(key).stream()).toList();
+    server.readFromTable.addAll(rows);
+    store.schedule.note("read " + rows.stream().map(Event::number).toList() + " from the table");
+    return new Events(
+        count,
+        rows.stream()
+            .map(event -> events.fallbackRow(table, Wire.columnsOf(event), offset))
+            .<SourceRecord>map(
+                change -> new CdcEvent(change, outbox.plainName(), CdcEvent.Source.TABLE))
+            .toList());
+  }
+
+  @Override
+  public void repairSlot() throws SQLException {
+    if (store.connected().tables().isPublished) {
+      server.beginCreatingSlot();
+    }
+  }
+}

@@ -1,0 +1,57 @@
+package org.outboxconnect.simulation;
+
+/** What can happen to the slot, the publication and the outbox of a relay that heals itself. */
+record StreamFaults(MemoryServer server, Schedule schedule, Ledger ledger) {
+
+  /** The slot is dropped or invalidated. */
+  void loseSlot() {
+    if (server.slot() != null) {
+      apply("lose the slot", server::dropSlot);
+    }
+  }
+
+  void advanceSlot() {
+    if (server.slot() != null) {
+      apply("advance the slot", server::advanceSlot);
+    }
+  }
+
+  void breakPublication() {
+    setPublished(false);
+  }
+
+  void keepRows() {
+    schedule.note("a trigger keeps the rows");
+    server.keepsRows = true;
+  }
+
+  /** Repairs what needs an operator, and lets the server finish the creation of a slot. */
+  void repair() {
+    setPublished(true);
+    server.keepsRows = false;
+    if (server.continueCreatingSlot()) {
+      schedule.note("the new slot is at " + server.slot().confirmedLsn());
+    }
+  }
+
+  private void setPublished(boolean isPublished) {
+    if (server.tables().isPublished != isPublished) {
+      apply(
+          isPublished
+              ? "add the outbox to the publication"
+              : "remove the outbox from the publication",
+          () ->
+              server.update(
+                  tables -> {
+                    tables.isPublished = isPublished;
+                    tables.publicationVersion++;
+                  }));
+    }
+  }
+
+  private void apply(String step, Runnable fault) {
+    schedule.note(step);
+    fault.run();
+    ledger.gaps.historyChanged();
+  }
+}

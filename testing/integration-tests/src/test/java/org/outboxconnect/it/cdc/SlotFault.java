@@ -1,0 +1,89 @@
+package org.outboxconnect.it.cdc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.outboxconnect.it.cdc.CdcPipeline.GENEROUS;
+
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.List;
+import org.outboxconnect.stack.postgres.PostgresServer;
+import org.outboxconnect.stack.process.Wait;
+
+/** The ways in which the slots of a pipeline lose events that they have not delivered. */
+enum SlotFault {
+  DROP {
+    @Override
+    void cause(CdcPipeline pipeline) throws SQLException {
+      forEachSlot(pipeline, "pg_drop_replication_slot(slot_name)");
+    }
+  },
+  ADVANCE {
+    @Override
+    void cause(CdcPipeline pipeline) throws SQLException {
+      forEachSlot(pipeline, "pg_replication_slot_advance(slot_name, pg_current_wal_flush_lsn())");
+    }
+  },
+  INVALIDATE {
+    @Override
+    void cause(CdcPipeline pipeline) throws SQLException {
+      pipeline.stack().postgres().set("max_slot_wal_keep_size", "0");
+      Wait.require(
+          "an invalidated slot",
+          GENEROUS,
+          () -> {
+            pipeline.run("SELECT pg_switch_wal()", "CHECKPOINT");
+            return !pipeline.texts(SLOTS + " AND wal_status = 'lost'").isEmpty();
+          });
+      pipeline.stack().postgres().set("max_slot_wal_keep_size", "-1");
+    }
+  },
+  /** A standby without the slots takes over at the same address, while events wait in them. */
+  FAIL_OVER {
+    @Override
+    void cause(CdcPipeline pipeline) throws SQLException {
+      PostgresServer primary = pipeline.stack().postgres();
+      PostgresServer standby = primary.startStandby();
+      List<String> connectors = pipeline.texts(SLOTS);
+      connectors.forEach(pipeline::stopTasks);
+      awaitWaitingEvent(pipeline);
+      primary.stop();
+      standby.stop();
+      Path files = standby.copyFiles(false);
+      primary.restoreFiles(files);
+      primary.start();
+      primary.promote();
+      assertThat(pipeline.texts(SLOTS)).isEmpty();
+      connectors.forEach(pipeline.rest()::resume);
+    }
+  };
+
+  static final String SLOTS =
+      "SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical'";
+
+  /** Returns when the fault has happened. */
+  abstract void cause(CdcPipeline pipeline) throws SQLException;
+
+  /**
+   * Disconnects each slot's reader, and applies a function to the slot while an event waits in it.
+   */
+  private static void forEachSlot(CdcPipeline pipeline, String call) throws SQLException {
+    for (String slot : pipeline.texts(SLOTS)) {
+      String from = " FROM pg_replication_slots WHERE slot_name = '%s'".formatted(slot);
+      Wait.require(
+          call,
+          GENEROUS,
+          () -> {
+            pipeline.run("SELECT pg_terminate_backend(active_pid, 5000)" + from);
+            awaitWaitingEvent(pipeline);
+            return !pipeline.texts("SELECT " + call + from + " AND NOT active").isEmpty();
+          });
+    }
+  }
+
+  private static void awaitWaitingEvent(CdcPipeline pipeline) throws SQLException {
+    String later =
+        "SELECT 1 FROM outbox WHERE position > %s + 10"
+            .formatted(pipeline.texts("SELECT max(position) FROM outbox").get(0));
+    Wait.require("further events", GENEROUS, () -> !pipeline.texts(later).isEmpty());
+  }
+}
