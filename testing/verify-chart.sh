@@ -353,8 +353,7 @@ run_monitor billing 'schema="Odd \"one\""'
 step "Spill logs in as the connector, and refuses a slot that no connector has read"
 equal 'spill jobs' cronjob.batch/shop-orders-spill "$(kubectl get cronjobs -o name | grep spill)"
 load_pod cronjob/shop-orders-spill
-if "${pod[@]}" >"$work/spill.log" 2>&1; then fail 'auto works without a limit'; fi
-quietly grep max_slot_wal_keep_size "$work/spill.log"
+quietly "${pod[@]}" # below its threshold, it only warns
 reaches_slot "${pod[@]/--above=auto/--above=1kB}"
 
 step 'Uninstall keeps the connector and the slot, and a new installation takes them over'

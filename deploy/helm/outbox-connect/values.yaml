@@ -129,7 +129,7 @@ cleanup:
 spill:
   enabled: true
   # How much WAL the slot may retain, such as 10GB. auto is a quarter of max_slot_wal_keep_size. If that is
-  # unlimited, as PostgreSQL's default is, a run only warns until you set it or give a size here.
+  # unlimited, as PostgreSQL's default is, auto is 10GB.
   above: auto
   schedule: "* * * * *"
   # A Secret with the username and password of a member of pg_signal_backend and the outbox's relay role that has

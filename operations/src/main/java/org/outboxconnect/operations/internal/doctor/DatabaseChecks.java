@@ -229,11 +229,7 @@ final class DatabaseChecks {
             : "more than %s of WAL invalidates it, which stops delivery and loses the transient events that have no safety copy"
                 .formatted(limit);
     String unscheduled =
-        "No spill has checked slot %s in the last hour. If its connector stalls, %s. [Hint: %s (docs/operations/spilling.md)]";
-    String schedule =
-        limit == null
-            ? "run `outboxctl spill --above 10GB --yes` every minute; --above auto needs that limit"
-            : "run `outboxctl spill --above auto --yes` every minute";
+        "No spill has checked slot %s in the last hour. If its connector stalls, %s. [Hint: run `outboxctl spill --above auto --yes` every minute (docs/operations/spilling.md)]";
     String refused =
         "Slot %s cannot be spilled, because %s. If its connector stalls, %s. [Hint: remove that cause, or be ready to retire the slot (docs/operations/slot-recovery.md#when-spilling-is-refused)]";
     database
@@ -241,7 +237,7 @@ final class DatabaseChecks {
             UNPROTECTED,
             row ->
                 row.getString(2) == null
-                    ? unscheduled.formatted(row.getString(1), risk, schedule)
+                    ? unscheduled.formatted(row.getString(1), risk)
                     : refused.formatted(row.getString(1), row.getString(2), risk),
             (Object) slots)
         .forEach(this::reportUnprotected);

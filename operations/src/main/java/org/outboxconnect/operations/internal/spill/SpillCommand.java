@@ -1,5 +1,6 @@
 package org.outboxconnect.operations.internal.spill;
 
+import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -49,7 +50,7 @@ public final class SpillCommand extends Subcommand {
       paramLabel = "SIZE",
       description =
           "Act only on a slot that retains more WAL, such as 10GB; a plain number is bytes. auto is a quarter of"
-              + " max_slot_wal_keep_size, and only warns if that is unlimited.")
+              + " max_slot_wal_keep_size, or 10GB if that is unlimited.")
   private @Nullable String above;
 
   @Option(
@@ -80,8 +81,6 @@ public final class SpillCommand extends Subcommand {
     Plan plan = new Plan(context);
     if (publications.isEmpty()) {
       plan.note("No selected outbox uses a replication slot.");
-    } else if (isAuto() && StalledSlot.limit(database) < 0) {
-      warnOfUnlimitedWal(context, publications.keySet());
     } else {
       requirePrivileges(context);
       long threshold = threshold(database);
@@ -102,31 +101,6 @@ public final class SpillCommand extends Subcommand {
 
   private boolean isAuto() {
     return above != null && above.strip().equalsIgnoreCase("auto");
-  }
-
-  /**
-   * Warns that {@code --above auto} spills nothing while {@code max_slot_wal_keep_size} is
-   * unlimited. The setting is unlimited by default. The Helm chart runs this command on a schedule,
-   * and those runs must not fail on a server with default settings. This is therefore a warning and
-   * not an error.
-   */
-  private void warnOfUnlimitedWal(Context context, Set<String> slots) throws SQLException {
-    context
-        .output()
-        .warning(
-            "--above auto spills nothing, because max_slot_wal_keep_size is unlimited. If a connector stalls, its WAL can fill the disk. [Hint: set that limit, or give --above a size that the disk can spare, such as 10GB]");
-    for (String slot : slots) {
-      if (StalledSlot.isLost(context.database(), slot)) {
-        context
-            .output()
-            .warning(StalledSlot.refusal(slot, "it is missing or invalidated").toLine());
-        results.add(new Result(slot, "refused", 0, 0, 0));
-        exitCode = ExitCode.FINDINGS;
-      } else {
-        results.add(
-            new Result(slot, "no_limit", 0, 0, StalledSlot.retained(context.database(), slot)));
-      }
-    }
   }
 
   private static void requirePrivileges(Context context) throws SQLException {
@@ -157,7 +131,8 @@ public final class SpillCommand extends Subcommand {
           "--above [%s] is not a size".formatted(above),
           "use a number with the unit kB, MB, GB or TB, such as 10GB, or auto");
     }
-    return StalledSlot.limit(database) / 4;
+    long limit = StalledSlot.limit(database);
+    return limit < 0 ? Thresholds.DEFAULTS.retainedWarningBytes() : limit / 4;
   }
 
   private void plan(Plan plan, StalledSlot slot, long threshold, Duration patience)

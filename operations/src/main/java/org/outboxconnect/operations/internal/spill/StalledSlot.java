@@ -68,10 +68,6 @@ final class StalledSlot {
     return database.number("SELECT pg_size_bytes(current_setting('max_slot_wal_keep_size'))");
   }
 
-  static long retained(PostgresDatabase database, String slot) throws SQLException {
-    return database.number("SELECT pg_current_wal_lsn() - restart_lsn" + OWN, slot);
-  }
-
   /** Whether a slot is missing or invalidated, and so retains nothing. */
   static boolean isLost(PostgresDatabase database, String slot) throws SQLException {
     return !database.holds("SELECT count(restart_lsn) > 0" + OWN, slot);
@@ -88,7 +84,7 @@ final class StalledSlot {
   }
 
   long retained() throws SQLException {
-    lastRetained = retained(database, name);
+    lastRetained = database.number("SELECT pg_current_wal_lsn() - restart_lsn" + OWN, name);
     return lastRetained;
   }
 

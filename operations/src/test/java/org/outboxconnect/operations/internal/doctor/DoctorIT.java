@@ -40,15 +40,14 @@ class DoctorIT {
     shop.append(1, 3, 1);
     shop.records(shop.topic(), 3);
     consume(shop.topic());
-    // The chart's CronJob, on a server with PostgreSQL's defaults.
-    assertThat(shop.ctl().run("spill", "--above", "auto", "--yes").exits(0).err())
-        .contains("max_slot_wal_keep_size is unlimited");
     Ctl.Result unscheduled = shop.ctl().run("doctor").exits(0);
     assertThat(unscheduled.out()).isEqualToIgnoringNewLines(NO_FINDINGS);
     assertThat(unscheduled.err())
         .contains(
-            "No spill has checked slot", "nothing bounds its WAL", "spill --above 10GB --yes");
-    shop.ctl().run("spill", "--above", "10GB", "--yes").exits(0);
+            "No spill has checked slot", "nothing bounds its WAL", "spill --above auto --yes");
+    // The chart's CronJob, on a server with PostgreSQL's defaults.
+    assertThat(shop.ctl().run("spill", "--above", "auto", "--yes").exits(0).text())
+        .contains("not above 10 GB");
     assertThat(shop.ctl().run("doctor").exits(0).text()).isEqualToIgnoringNewLines(NO_FINDINGS);
     shop.run("UPDATE outbox_spills SET checked_at = now() - interval '61 minutes'");
     assertThat(shop.ctl().run("doctor").exits(0).err()).contains("No spill has checked slot");

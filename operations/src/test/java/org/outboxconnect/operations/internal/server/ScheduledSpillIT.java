@@ -28,11 +28,6 @@ class ScheduledSpillIT {
   }
 
   @Test
-  void should_warn_while_nothing_limits_the_wal() {
-    assertThat(spill().exits(0).text()).contains("max_slot_wal_keep_size", "no_limit");
-  }
-
-  @Test
   void should_warn_about_a_slot_that_cannot_be_spilled_and_fail_when_it_is_lost()
       throws SQLException {
     limitWal("4GB");
