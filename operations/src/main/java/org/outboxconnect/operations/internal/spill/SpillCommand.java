@@ -1,6 +1,5 @@
 package org.outboxconnect.operations.internal.spill;
 
-import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -8,8 +7,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.diagnosis.internal.rules.Thresholds;
 import org.outboxconnect.operations.internal.cli.ChangeOptions;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;

@@ -114,7 +114,8 @@ class SpillCommandIT {
     while (written <= 25) { // more than one chunk
       parking.write("outbox_write", type, "a", ++written, 800_000);
     }
-    assertThat(outcomes(SpillCommand.run(PIPELINE, 0, "--above auto"))).containsExactly("below_threshold");
+    assertThat(outcomes(SpillCommand.run(PIPELINE, 0, "--above auto")))
+        .containsExactly("below_threshold");
     assertThat(outcomes(SpillCommand.run(PIPELINE, 0, "--above 1GB")))
         .containsExactly("below_threshold");
     assertThat(spilledEvents()).isEmpty();
