@@ -11384,7 +11384,7 @@ BEGIN
     WHERE slot_name = slot AND outbox_table = served.outbox;
   END LOOP;
   IF NOT FOUND THEN
-    RETURN QUERY SELECT NULL::text, NULL::text, NULL::bigint, NULL::bigint FROM outbox_home.outbox_served_by(slot) LIMIT 1;
+    RETURN QUERY SELECT NULL::text, NULL::text, NULL::bigint, NULL::bigint FROM outbox_home.outbox_served_by(slot) WHERE relay <> 'unknown' LIMIT 1;
   END IF;
 END
 $function$;
@@ -11746,13 +11746,16 @@ BEGIN
      OR EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND in_repair)
      OR EXISTS (
        SELECT FROM outbox_home.outbox_served_by(slot) AS served
-       WHERE served.relay <> 'cdc' OR served.publication <> outbox_healed_by.publication
-          OR (outbox_home.outbox_entry(served.outbox)).retired_after IS NOT NULL
-          OR EXISTS (SELECT FROM outbox_home.outbox_lacking_position(served.outbox)))
+       WHERE served.relay <> 'unknown' AND (
+         served.relay <> 'cdc' OR served.publication <> outbox_healed_by.publication
+         OR (outbox_home.outbox_entry(served.outbox)).retired_after IS NOT NULL
+         OR EXISTS (SELECT FROM outbox_home.outbox_lacking_position(served.outbox))))
   THEN
     RETURN;
   END IF;
-  RETURN QUERY SELECT served.outbox, served.schema_name, served.table_name, served.row_filter FROM outbox_home.outbox_served_by(slot) AS served;
+  RETURN QUERY
+  SELECT served.outbox, served.schema_name, served.table_name, served.row_filter FROM outbox_home.outbox_served_by(slot) AS served
+  WHERE served.relay = 'cdc';
 END
 $function$;
 
@@ -11835,7 +11838,8 @@ $source$, 'outbox_home', home);
 EXECUTE pg_catalog.replace($source$
 -- Lists the outboxes whose rows the connector of a slot may settle and read. Only the registered slot may do that, because
 -- a second slot on the same table delivers to another destination. The outbox must also belong to the calling function's
--- owner, because the table's triggers run with that role's privileges.
+-- owner, because the table's triggers run with that role's privileges. A new outbox is listed before the connector has
+-- registered for it, because the slot already delivers its rows.
 CREATE FUNCTION outbox_served_by(slot text)
 RETURNS TABLE (outbox regclass, schema_name name, table_name name, relay text, publication text, row_filter text)
 LANGUAGE sql STABLE
@@ -11844,7 +11848,7 @@ AS $function$
   SELECT outbox_table, nspname, relname, shard.relay, publication_name, shard.row_filter
   FROM outbox_home.outbox_shards AS shard
   JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace
-  WHERE slot_name = slot AND shard.relay IN ('cdc', 'switching') AND pg_has_role(relowner, 'USAGE')
+  WHERE slot_name = slot AND shard.relay <> 'polling' AND pg_has_role(relowner, 'USAGE')
   ORDER BY outbox_table
 $function$;
 
@@ -15497,7 +15501,7 @@ BEGIN
   ELSIF unsettled.acknowledged_at < now() - interval '1 minute' THEN
     code := 'rows_unsettled';
     message := format(
-      'Rows of %s stay unpublished although Kafka has their events, because %s. The connector does not send them again, and marks them once its UPDATE of published_at succeeds. Check the table''s triggers, rules and locks.',
+      'Rows of %s stay unpublished although Kafka has their events, because %s. The connector does not send them again, and marks them once its UPDATE of published_at succeeds. Check the table''s triggers, rules and locks. Triggers run as the outbox''s owner, without a search path.',
       outbox, unsettled.reason);
   ELSE
     code := 'rows_missed';

@@ -68,7 +68,7 @@ BEGIN
   ELSIF unsettled.acknowledged_at < now() - interval '1 minute' THEN
     code := 'rows_unsettled';
     message := format(
-      'Rows of %s stay unpublished although Kafka has their events, because %s. The connector does not send them again, and marks them once its UPDATE of published_at succeeds. Check the table''s triggers, rules and locks.',
+      'Rows of %s stay unpublished although Kafka has their events, because %s. The connector does not send them again, and marks them once its UPDATE of published_at succeeds. Check the table''s triggers, rules and locks. Triggers run as the outbox''s owner, without a search path.',
       outbox, unsettled.reason);
   ELSE
     code := 'rows_missed';

@@ -56,6 +56,21 @@ class SettledRowsIT {
   }
 
   @Test
+  void should_mark_the_rows_of_a_new_outbox_before_the_next_heartbeat() throws Exception {
+    try (DrivenCdcTask task =
+        new DrivenCdcTask(database.settings("heartbeat.interval.ms", "25000"))) {
+      task.pollUntil(() -> task.heartbeats > 0);
+      database.run("SELECT outbox_create('public', 'added')");
+      database.install("SET outbox.table_name = 'public.added'");
+      database.run(
+          "INSERT INTO added (id, aggregate_type, aggregate_id, event_type, payload) VALUES ('%s', 'order', 'a', 'Placed', '1')"
+              .formatted(ID));
+
+      task.pollUntil(() -> database.has("SELECT 1 FROM added WHERE published_at IS NOT NULL"));
+    }
+  }
+
+  @Test
   void should_mark_nothing_for_a_second_slot_on_the_table() throws Exception {
     database.turnOnHealing();
     database.run("SELECT pg_create_logical_replication_slot('second', 'pgoutput')");

@@ -111,9 +111,9 @@ final class PendingScan {
       long id = each.writer.transactionId();
       if (id == 0 && !unchanged.contains(each.writer)) {
         cursor = Math.min(cursor, each.after);
-      } else if (id != 0 && snapshot.hasEnded(id)) {
+      } else if (id != 0 && each.after < position && snapshot.hasEnded(id)) {
         cursor = Math.min(cursor, each.after);
-        // Its rows are visible from now on, however long it is still listed.
+        // The next query sees its rows, however long it is still listed.
         open.put(each.writer.name(), new Open(each.writer, Long.MAX_VALUE));
       }
     }

@@ -230,7 +230,9 @@ public record PostgresStatus(PostgresClient database, String table) {
               "outbox-problem",
               table,
               problem.text(),
-              "Some or all events are not delivered",
+              problem.code().equals("rows_unsettled")
+                  ? "Delivered rows are never cleaned up"
+                  : "Some or all events are not delivered",
               problem.remedy()));
     } else if (fallback > 0
         && (!row.getString("relay").equals("cdc")
