@@ -8,11 +8,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * An upgrade commits each migration and can stop after any, before the admin files have run. So
- * writers, relays and housekeeping must work on every version since the latest release. The manual
- * replaces the plugin first, but the starter may migrate while the released one is running.
+ * writers, relays and housekeeping must work on every version since the latest release. The starter
+ * may migrate while the released plugin is running. The current CDC connector waits for the version
+ * that settles rows, and must then work without the admin files.
  */
 @Tag("extended")
 class PartialUpgradeIT {
+
+  /** From the released V32 to V35, which the current CDC connector needs. */
+  private static final int MIGRATIONS_FOR_CURRENT_PLUGIN = 3;
 
   @ParameterizedTest(name = "with the {0} plugin")
   @ValueSource(strings = {"released", "current"})
@@ -25,6 +29,9 @@ class PartialUpgradeIT {
     try {
       pipeline.databases.installRelease();
       pipeline.databases.createReleasedSlots();
+      for (int i = 0; plugin.equals("current") && i < MIGRATIONS_FOR_CURRENT_PLUGIN; i++) {
+        pipeline.databases.applyNextOutboxMigration();
+      }
       pipeline.relays.create();
       pipeline.writers.startLoad();
       pipeline.awaitFlow();

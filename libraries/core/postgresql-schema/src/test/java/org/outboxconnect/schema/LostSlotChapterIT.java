@@ -295,8 +295,12 @@ class LostSlotChapterIT {
     return DecodedInserts.next(database.admin()).stream().map(row -> row.get("id")).toList();
   }
 
+  /** Omits the positions, because a restored row gets a new one. */
   private List<Map<String, String>> shard(String slot, int shard) throws SQLException {
-    return DecodedInserts.next(database.admin(), slot, "my_publication_2_" + shard);
+    List<Map<String, String>> rows =
+        DecodedInserts.next(database.admin(), slot, "my_publication_2_" + shard);
+    rows.forEach(row -> row.remove("position"));
+    return rows;
   }
 
   private String write() throws SQLException {
