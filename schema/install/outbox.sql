@@ -11384,7 +11384,7 @@ BEGIN
     WHERE slot_name = slot AND outbox_table = served.outbox;
   END LOOP;
   IF NOT FOUND THEN
-    RETURN QUERY SELECT NULL::text, NULL::text, NULL::bigint, NULL::bigint FROM outbox_home.outbox_served_by(slot) WHERE relay <> 'unknown' LIMIT 1;
+    RETURN QUERY SELECT NULL::text, NULL::text, NULL::bigint, NULL::bigint FROM outbox_home.outbox_served_by(slot) WHERE relay = 'cdc' LIMIT 1;
   END IF;
 END
 $function$;
@@ -11746,8 +11746,8 @@ BEGIN
      OR EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND in_repair)
      OR EXISTS (
        SELECT FROM outbox_home.outbox_served_by(slot) AS served
-       WHERE served.relay <> 'unknown' AND (
-         served.relay <> 'cdc' OR served.publication <> outbox_healed_by.publication
+       WHERE served.relay = 'cdc' AND (
+         served.publication <> outbox_healed_by.publication
          OR (outbox_home.outbox_entry(served.outbox)).retired_after IS NOT NULL
          OR EXISTS (SELECT FROM outbox_home.outbox_lacking_position(served.outbox))))
   THEN
@@ -11839,7 +11839,7 @@ EXECUTE pg_catalog.replace($source$
 -- Lists the outboxes whose rows the connector of a slot may settle and read. Only the registered slot may do that, because
 -- a second slot on the same table delivers to another destination. The outbox must also belong to the calling function's
 -- owner, because the table's triggers run with that role's privileges. A new outbox is listed before the connector has
--- registered for it, because the slot already delivers its rows.
+-- registered for it, because the slot already delivers its rows. During a switch of relays, the polling relay marks the rows.
 CREATE FUNCTION outbox_served_by(slot text)
 RETURNS TABLE (outbox regclass, schema_name name, table_name name, relay text, publication text, row_filter text)
 LANGUAGE sql STABLE
@@ -11848,7 +11848,7 @@ AS $function$
   SELECT outbox_table, nspname, relname, shard.relay, publication_name, shard.row_filter
   FROM outbox_home.outbox_shards AS shard
   JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS home ON home.oid = relnamespace
-  WHERE slot_name = slot AND shard.relay <> 'polling' AND pg_has_role(relowner, 'USAGE')
+  WHERE slot_name = slot AND shard.relay IN ('cdc', 'unknown') AND pg_has_role(relowner, 'USAGE')
   ORDER BY outbox_table
 $function$;
 

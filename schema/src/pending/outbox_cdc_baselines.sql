@@ -24,7 +24,7 @@ BEGIN
     WHERE slot_name = slot AND outbox_table = served.outbox;
   END LOOP;
   IF NOT FOUND THEN
-    RETURN QUERY SELECT NULL::text, NULL::text, NULL::bigint, NULL::bigint FROM outbox_home.outbox_served_by(slot) WHERE relay <> 'unknown' LIMIT 1;
+    RETURN QUERY SELECT NULL::text, NULL::text, NULL::bigint, NULL::bigint FROM outbox_home.outbox_served_by(slot) WHERE relay = 'cdc' LIMIT 1;
   END IF;
 END
 $function$;

@@ -18,8 +18,8 @@ BEGIN
      OR EXISTS (SELECT FROM outbox_home.outbox_slots WHERE slot_name = slot AND in_repair)
      OR EXISTS (
        SELECT FROM outbox_home.outbox_served_by(slot) AS served
-       WHERE served.relay <> 'unknown' AND (
-         served.relay <> 'cdc' OR served.publication <> outbox_healed_by.publication
+       WHERE served.relay = 'cdc' AND (
+         served.publication <> outbox_healed_by.publication
          OR (outbox_home.outbox_entry(served.outbox)).retired_after IS NOT NULL
          OR EXISTS (SELECT FROM outbox_home.outbox_lacking_position(served.outbox))))
   THEN
