@@ -85,7 +85,7 @@
           <include>install/*.sql</include>
           <include>migrations/**/*.sql</include>
           <include>admin/*.sql</include>
-          <include>recovery/*.sql</include>
+          <include>upgrade/*.sql</include>
         </includes>
       </resource>
     </resources>

@@ -68,7 +68,10 @@ final class InstalledVersions {
           // installation whose tables were dropped, and tables alone are copies that a user has
           // made.
           boolean hasTable =
-              ours.stream().map(SchemaObject::name).anyMatch(part.mainTables()::contains);
+              ours.stream()
+                  .filter(SchemaObject::isTableOrView)
+                  .map(SchemaObject::name)
+                  .anyMatch(part.mainTables()::contains);
           boolean hasFunction = ours.stream().anyMatch(SchemaObject::isRoutine);
           if (hasTable && (hasFunction || withConstraint.contains(schema))) {
             int marked = marked(part, ours);

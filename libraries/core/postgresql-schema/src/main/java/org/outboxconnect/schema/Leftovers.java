@@ -25,7 +25,7 @@ final class Leftovers {
         home CONSTANT oid := (SELECT oid FROM pg_catalog.pg_namespace WHERE nspname = pg_catalog.current_schema());
       BEGIN
         IF (SELECT pg_catalog.count(*) = 2 FROM pg_catalog.pg_proc WHERE pronamespace = home AND {signature} IN ({proof}))
-            AND NOT EXISTS (SELECT FROM pg_catalog.pg_class WHERE relnamespace = home AND relname = ANY ('{{tables}}')) THEN
+            AND NOT EXISTS (SELECT FROM pg_catalog.pg_class WHERE relnamespace = home AND relkind IN ('r', 'p') AND relname = ANY ('{{tables}}')) THEN
           IF EXISTS (SELECT FROM pg_catalog.pg_class JOIN pg_catalog.pg_attribute ON attrelid = oid
                      WHERE relnamespace = home AND relname = '{part}_status' AND relkind = 'v' AND attname = 'possible_gap_at') THEN
             DROP VIEW {part}_status;

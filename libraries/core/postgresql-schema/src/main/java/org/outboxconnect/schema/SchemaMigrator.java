@@ -57,8 +57,9 @@ public final class SchemaMigrator {
    *     schema on the search path that already has an installation. If no schema on the search path
    *     has one, this method uses the first schema on the search path
    * @throws SQLException if a migration fails. The SQLSTATE is 55P03 if the migration did not get a
-   *     lock. A failed first installation changes nothing. A failed upgrade keeps the migrations
-   *     that it has already committed, and the next call continues after them
+   *     lock. It is 55000 if the migration refused to run, and the message then names the remedy. A
+   *     failed first installation changes nothing. A failed upgrade keeps the migrations that it
+   *     has already committed, and the next call continues after them
    */
   public static Result migrate(
       DataSource dataSource, SchemaScripts scripts, @Nullable String schema) throws SQLException {

@@ -35,7 +35,7 @@ class StatusRulesTest {
             "",
             null,
             List.of(),
-            new OutboxAdmin.Relay(relay, true, true, 0, 0, problemCode, List.of()));
+            new OutboxAdmin.Relay(relay, true, true, 0, problemCode, List.of()));
 
     StatusRules rules = new StatusRules(StoreStatus.of("outbox", status));
 

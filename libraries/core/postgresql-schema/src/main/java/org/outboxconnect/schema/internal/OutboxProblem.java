@@ -35,17 +35,23 @@ public record OutboxProblem(String code, String text) {
    */
   public boolean needsRecovery() {
     return switch (code) {
-      case "slot_retired",
+      case "slot_dropped",
           "slot_missing",
           "slot_invalidated",
-          "slot_in_repair",
           "slot_undecodable",
-          "slot_unproven",
           "publication_missing",
           "publication_incomplete" ->
           true;
       default -> false;
     };
+  }
+
+  /**
+   * Whether the problem is a fault of the slot or publication. From V37 on, the connector delivers
+   * from the table while such a fault lasts, so no event is lost.
+   */
+  public boolean isAboutSlot() {
+    return code.startsWith("slot_") || code.startsWith("publication_");
   }
 
   /**
@@ -68,7 +74,7 @@ public record OutboxProblem(String code, String text) {
 
     /** Formats a command that needs the address of Kafka Connect. */
     default String withConnect(String command, String options) {
-      return of(command + " --connect URL " + options);
+      return of((command + " --connect URL " + options).strip());
     }
   }
 
@@ -103,7 +109,16 @@ public record OutboxProblem(String code, String text) {
   public String remedy(Command outboxctl) {
     return switch (code) {
       case "not_owned", "heartbeat_unpublished" -> "run " + outboxctl.of("install");
-      case "rows_missed" -> "run " + outboxctl.of("recover");
+      case "slot_missing", "slot_invalidated", "slot_undecodable" ->
+          "start or resume the connector, which creates a new slot by itself once Kafka accepts its records; if this lasts, run "
+              + outboxctl.of("recover");
+      case "slot_dropped" ->
+          "when the upgrade or move for which the slot was dropped is complete, run "
+              + outboxctl.of("recover");
+      case "relay_unknown" ->
+          "run OutboxCdcSource or the polling relay on this outbox; "
+              + outboxctl.withConnect("install", "")
+              + " moves a connector from Debezium's own class to OutboxCdcSource";
       case "adoption_unfinished",
           "adoption_trigger_missing",
           "adoption_table_replaced",
@@ -127,8 +142,6 @@ public record OutboxProblem(String code, String text) {
               + outboxctl.withConnect("recover", "--publication outbox_events");
       case "rows_unsettled" ->
           "correct the trigger or rule on the outbox, or end the transaction that locks its rows";
-      case "probe_lost" ->
-          "wait for the running connector to clear this; if it lasts, check the publication and update PostgreSQL (docs/compatibility.md)";
       case "held_stranded" ->
           "run OutboxCdcSource on the slot that the problem names, as with "
               + outboxctl.withConnect("install", "--set transforms.guard.on.violation=park")

@@ -1,5 +1,6 @@
 package org.outboxconnect.schema.internal;
 
+import java.util.Map;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -11,6 +12,16 @@ import java.util.stream.Stream;
  * files that {@code scripts/migration} writes.
  */
 public record SchemaHistory(List<Migration> migrations) {
+
+  /**
+   * The columns that a later migration drops from a table. They are left out of the table's shape,
+   * so that the table is recognized in every version.
+   */
+  private static final Map<String, List<String>> DROPPED_COLUMNS =
+      Map.of(
+          "outbox_registry", List.of("messages_until", "retired_after", "publication_entry"),
+          "outbox_held", List.of("transaction_id", "relation", "change"),
+          "outbox_slots", List.of("decodable_with", "in_repair", "relay_lsn"));
 
   /** The history of the outbox. */
   public static final SchemaHistory OUTBOX = parse(SchemaFiles.read("outbox-history.txt"));
@@ -30,7 +41,11 @@ public record SchemaHistory(List<Migration> migrations) {
         migrations.add(new Migration(line, created));
       } else if (line.startsWith(" ")) {
         String[] fields = line.strip().split("\\|", -1);
-        List<String> shape = fields[3].isEmpty() ? List.of() : List.of(fields[3].split(" ", -1));
+        List<String> dropped = DROPPED_COLUMNS.getOrDefault(fields[1], List.of());
+        List<String> shape =
+            Stream.of(fields[3].split(" ", -1))
+                .filter(name -> !fields[3].isEmpty() && !dropped.contains(name))
+                .toList();
         created.add(
             new SchemaObject(SchemaObject.Kind.valueOf(fields[0]), fields[1], fields[2], shape));
       }

@@ -77,7 +77,7 @@ public enum SchemaPart {
 
   /**
    * Returns this part's main tables. As long as one of these tables exists, the schema may still
-   * contain this part's data.
+   * contain this part's data. {@code outbox_marks} is a table up to V36, and an index afterwards.
    */
   public List<String> mainTables() {
     return this == OUTBOX
@@ -91,7 +91,7 @@ public enum SchemaPart {
    * create. The marker of the inbox's version 1 is the name of a constraint.
    *
    * <p>Later versions need no marker, because they install an SQL function that states the version
-   * number. These lists therefore never grow.
+   * number. These lists therefore never grow. A later version may drop any marker but the last.
    */
   public List<String> markers() {
     return this == OUTBOX

@@ -28,6 +28,12 @@ public final class WidePublications {
       WHERE nspname = ?::name ORDER BY 1
       """;
 
+  /**
+   * The last outbox migration that a subscriber may apply before its publisher. The next one drops
+   * tables and columns whose changes the publisher can still send.
+   */
+  private static final int LAST_FOR_SUBSCRIBER_FIRST = 36;
+
   private WidePublications() {}
 
   /**
@@ -90,6 +96,7 @@ public final class WidePublications {
       words.add("-f schema/install/%s.sql".formatted(part));
     } else {
       part.history().fileNames().stream()
+          .limit(part == SchemaPart.OUTBOX ? LAST_FOR_SUBSCRIBER_FIRST : part.latest())
           .skip(installed)
           .forEach(file -> words.add("-f schema/migrations/%s/%s".formatted(part, file)));
     }

@@ -17,8 +17,6 @@ import org.outboxconnect.storeadmin.Finding;
  * <ul>
  *   <li>A <i>parked</i> event is one that the relay has set aside because it cannot send the event.
  *   <li>A <i>held</i> event has to wait, for example behind a parked event.
- *   <li>A <i>fallback row</i> is an event that stays in the outbox table because the replication
- *       slot cannot deliver it.
  *   <li>A <i>bucket</i> is a group of aggregates. Polling relays divide the buckets among
  *       themselves.
  * </ul>
@@ -105,8 +103,8 @@ public interface OutboxAdmin extends Installable {
    * document store, they are measured with the clock of the machine that reads the status.
    *
    * @param waiting the number of unpublished events, counted up to 100,000 in an SQL database, and
-   *     up to 10,000 in a document store. With a CDC relay, or if the login lacks the privilege to
-   *     count unpublished events, the number includes only the fallback rows and the held events.
+   *     up to 10,000 in a document store. With a CDC relay, it includes the held events, and is
+   *     an estimate above 100,000.
    * @param oldestAge the age of the oldest unpublished event, not counting the events that are
    *     being replayed. It is zero if there is no such event
    * @param delay like {@code oldestAge}, but it ignores parked events; the events that wait behind
@@ -149,7 +147,7 @@ public interface OutboxAdmin extends Installable {
           lastError,
           lastErrorAge,
           instances,
-          new Relay("polling", true, true, 0, 0, null, List.of()));
+          new Relay("polling", true, true, 0, null, List.of()));
     }
   }
 
@@ -161,9 +159,8 @@ public interface OutboxAdmin extends Installable {
    * @param isSetUp false if no relay has registered for the outbox yet, and no publication has
    *     included it
    * @param reportsProgress whether the relay reports how far it has published. If it does not,
-   *     {@link Status#delay} is unknown, and {@link Status#oldestAge} is the age of the oldest
-   *     fallback row
-   * @param problemCode the code of the outbox's problem, such as {@code rows_missed}, or null if
+   *     {@link Status#delay} is unknown
+   * @param problemCode the code of the outbox's problem, such as {@code slot_missing}, or null if
    *     there is no problem. If there is a problem, the first entry of {@code findings} describes
    *     it, and has the rule name {@code outbox-problem}
    * @param findings the findings that are specific to the outbox's kind of store, such as a
@@ -173,10 +170,15 @@ public interface OutboxAdmin extends Installable {
       String kind,
       boolean isSetUp,
       boolean reportsProgress,
-      long fallbackRows,
       long quarantined,
       @Nullable String problemCode,
-      List<Finding> findings) {}
+      List<Finding> findings) {
+
+    /** Always 0. */
+    public long fallbackRows() {
+      return 0;
+    }
+  }
 
   /** A running polling relay, and the number of buckets whose events it publishes. */
   record Instance(String name, int buckets) {

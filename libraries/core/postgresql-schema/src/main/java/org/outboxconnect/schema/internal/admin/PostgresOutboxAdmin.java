@@ -30,11 +30,6 @@ final class PostgresOutboxAdmin extends PostgresInstallable implements OutboxAdm
     return database.call(() -> database.qualify(table) != null);
   }
 
-  /**
-   * Counts the unpublished rows. Under CDC, the count can include rows that have already been
-   * delivered. In the write mode {@code RETAINED}, such a row stays in the table, and counts as
-   * unpublished until housekeeping sets its {@code published_at}.
-   */
   @Override
   public long undelivered() {
     return isInstalled()
@@ -51,20 +46,6 @@ final class PostgresOutboxAdmin extends PostgresInstallable implements OutboxAdm
   @Override
   public ParkedEvents parked() {
     return new PostgresParkedEvents(database, table);
-  }
-
-  @Override
-  public boolean needsMarking() {
-    return database.call(
-        () ->
-            database.holds(
-                "SELECT relay <> 'polling' FROM outbox_registry WHERE outbox_table = ?::regclass",
-                table));
-  }
-
-  @Override
-  public long markPublished() {
-    return database.call(() -> PostgresExpiry.of(database.connection(), table).markPublished());
   }
 
   @Override

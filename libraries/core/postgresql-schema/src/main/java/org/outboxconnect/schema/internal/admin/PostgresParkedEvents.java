@@ -47,7 +47,7 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
   /**
    * The FROM clause that finds an event in {@code outbox_held} and extracts the event's columns.
    * That table stores the names and the values of those columns in two arrays. The table can also
-   * hold a logical decoding message that does not contain a valid event. Such a message is stored
+   * hold a malformed logical decoding message that was parked before V37. Such a message is stored
    * with a single column named {@code content}, which this clause returns as the payload.
    */
   private static final String HELD =
@@ -57,7 +57,7 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
         column_texts[array_position(column_names, 'event_type')], column_texts[array_position(column_names, 'headers')],
         column_texts[coalesce(array_position(column_names, 'payload'), array_position(column_names, 'content'))]
       ) AS event (aggregate_type, aggregate_id, event_type, headers, payload)
-      WHERE event_id = ?::uuid AND outbox_table = ?::regclass AND state <> 'spilled' ORDER BY state <> 'parked', place LIMIT 1
+      WHERE event_id = ?::uuid AND outbox_table = ?::regclass ORDER BY state <> 'parked', place LIMIT 1
       """;
 
   /**
@@ -105,7 +105,7 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
             long oid = database.number("SELECT ?::regclass::oid", outbox);
             sources.add(
                 HELD_AND_PARKED.formatted(
-                    ids == null ? "state = 'parked'" : "state NOT IN ('queued', 'spilled')", oid));
+                    ids == null ? "state = 'parked'" : "state <> 'queued'", oid));
           }
           String sql = SELECTED.formatted(String.join(" UNION ALL ", sources));
           return sources.isEmpty()
@@ -126,7 +126,7 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
   /**
    * Finds an event in {@code outbox_held} or, if it is not there, in the outbox table. {@code
    * outbox_held} is searched first, because an event need not have a row in the outbox table. In
-   * the write mode {@code TRANSIENT}, for example, the row is deleted right after its insert.
+   * the write mode {@code TRANSIENT}, for example, the connector deletes the row of a held event.
    */
   private <T> Optional<T> find(
       String id, String ofHeld, String ofRow, Queries.RowMapper<T> mapper) {

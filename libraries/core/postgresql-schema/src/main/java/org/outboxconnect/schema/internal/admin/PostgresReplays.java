@@ -68,12 +68,6 @@ public record PostgresReplays(PostgresClient database, String table) implements 
 
   private Prepared prepare(OutboxAdmin.Selection selection, String label, @Nullable String consumer)
       throws SQLException {
-    String obstacle = database.text("SELECT outbox_replay_obstacle(?::regclass)", table);
-    if (obstacle != null) {
-      throw PostgresClient.refused(
-          "Cannot replay events of %s, because %s".formatted(table, obstacle),
-          "get the relay working first; see outboxctl doctor");
-    }
     @Nullable Object[] events = arguments(selection);
     Map<String, Long> counts = new TreeMap<>();
     database

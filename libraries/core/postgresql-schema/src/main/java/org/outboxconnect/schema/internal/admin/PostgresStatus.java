@@ -40,11 +40,16 @@ public record PostgresStatus(PostgresClient database, String table) {
       ORDER BY pronamespace = relnamespace DESC, pg_catalog.pg_function_is_visible(function.oid) DESC
       """;
 
+  /**
+   * Reads the status. The columns that V37 has added are read through JSON, so that they are null
+   * on an older schema.
+   */
   private static final String ROWS =
       """
       SELECT status.*, nspname, relname,
         extract(epoch FROM max_event_age) AS max_event_seconds, extract(epoch FROM relay_delay) AS delay_seconds,
-        extract(epoch FROM heartbeat_age) AS heartbeat_seconds, extract(epoch FROM fallback_age) AS fallback_seconds,
+        extract(epoch FROM heartbeat_age) AS heartbeat_seconds,
+        (to_jsonb(status) ->> 'pending_rows')::bigint AS pending_count, (to_jsonb(status) ->> 'table_bytes')::bigint AS table_size,
         extract(epoch FROM clock_timestamp() - last_publish_error_at) AS error_seconds,
         EXISTS (SELECT FROM pg_catalog.pg_publication_rel WHERE prrelid = c.oid)
           OR EXISTS (SELECT FROM pg_catalog.pg_publication WHERE puballtables AND pubname = publication_name) AS published,
@@ -78,13 +83,6 @@ public record PostgresStatus(PostgresClient database, String table) {
       WHERE function.oid = pg_catalog.to_regprocedure(?) AND class.oid = pg_catalog.to_regclass(?) AND proowner = relowner
         AND prosecdef AND pg_catalog.has_function_privilege(function.oid, 'EXECUTE')
       """;
-
-  /**
-   * How old the fallback rows of an outbox with a CDC relay may get before they are reported as a
-   * finding. A fallback row is an event that was left in the outbox table because no slot could
-   * deliver it. Younger rows are not reported, because a running connector sends them by itself.
-   */
-  private static final int MAX_FALLBACK_SECONDS = 180;
 
   /**
    * Returns the query for the status of all outboxes that are registered in the schema {@code
@@ -151,7 +149,7 @@ public record PostgresStatus(PostgresClient database, String table) {
         relay.equals("polling") && mayRead(name, "published_at") && mayRead(name, "position")
             ? database.number(
                 WAITING.formatted(name), firstWaiting(database.connection(), home, name))
-            : row.getLong("fallback_rows") + heldEvents(home),
+            : row.getLong("pending_count") + heldEvents(home),
         age(row.getDouble("max_event_seconds")),
         age(row.getDouble("delay_seconds")),
         row.getLong("parked_events"),
@@ -164,7 +162,6 @@ public record PostgresStatus(PostgresClient database, String table) {
             relay,
             isSetUp,
             row.getObject("delay_seconds") != null,
-            row.getLong("fallback_rows"),
             row.getLong("quarantined_events"),
             problem == null ? null : problem.code(),
             findings(home, row, problem)));
@@ -180,7 +177,7 @@ public record PostgresStatus(PostgresClient database, String table) {
         "SELECT has_function_privilege(to_regprocedure(?), 'EXECUTE')",
         function + "(regclass, text[])")) {
       return database.number(
-          "SELECT %s(?::regclass, '{parked, queued, topic_denied, topic_missing, spilled}'::text[])"
+          "SELECT %s(?::regclass, '{parked, queued, topic_denied, topic_missing}'::text[])"
               .formatted(function),
           table);
     }
@@ -222,30 +219,18 @@ public record PostgresStatus(PostgresClient database, String table) {
   private List<Finding> findings(String home, ResultSet row, @Nullable OutboxProblem problem)
       throws SQLException {
     List<Finding> findings = new ArrayList<>();
-    long fallback = row.getLong("fallback_rows");
     if (problem != null) {
+      boolean readsTable = problem.isAboutSlot() && row.getObject("pending_count") != null;
       findings.add(
           new Finding(
-              true,
+              !readsTable,
               "outbox-problem",
               table,
               problem.text(),
-              problem.code().equals("rows_unsettled")
-                  ? "Delivered rows are never cleaned up"
-                  : "Some or all events are not delivered",
+              readsTable
+                  ? "No event is lost: the connector delivers from the table, with a higher latency"
+                  : consequence(problem),
               problem.remedy()));
-    } else if (fallback > 0
-        && (!row.getString("relay").equals("cdc")
-            || row.getLong("fallback_seconds") > MAX_FALLBACK_SECONDS)) {
-      findings.add(
-          new Finding(
-              true,
-              "fallback-rows",
-              table,
-              fallback + " events were written without a working slot",
-              "They stay in the table until they are resent",
-              OutboxProblem.remedyForFallbackRows(
-                  row.getString("relay"), null, OutboxProblem.Command.PLAIN)));
     }
     if (row.getString("possible_gap") != null) {
       findings.add(
@@ -255,9 +240,15 @@ public record PostgresStatus(PostgresClient database, String table) {
               table,
               "Events may be lost: " + row.getString("possible_gap"),
               "Consumers may never receive them",
-              "run `outboxctl recover`, which restores any safety copies; if the gap remains, write the lost events again (docs/operations/slot-recovery.md#what-can-still-be-lost), then run `SELECT %s.outbox_clear_gap(%s)`"
+              "write the lost events again (docs/operations/slot-recovery.md#what-can-still-be-lost), then run `SELECT %s.outbox_clear_gap(%s)`"
                   .formatted(home, database.text("SELECT quote_literal(?::text)", table))));
     }
     return findings;
+  }
+
+  private static String consequence(OutboxProblem problem) {
+    return problem.code().equals("rows_unsettled")
+        ? "Delivered rows are never cleaned up"
+        : "Some or all events are not delivered";
   }
 }
