@@ -78,6 +78,8 @@ public final class ConnectorCheck {
     KeyRules.checkFile(setup);
     if (setup.kind == Kind.OTHER) {
       KeyRules.checkUnknownClass(setup);
+    } else if (setup.kind == Kind.DEBEZIUM && DebeziumRules.readsFullInstallation(setup)) {
+      DebeziumRules.refuseFullInstallation(setup);
     } else {
       checkRelay(setup);
     }

@@ -1,9 +1,6 @@
 package org.outboxconnect.operations.config;
 
 import java.util.List;
-import java.util.Objects;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.outboxconnect.operations.internal.server.Outbox;
 
 /**
@@ -14,20 +11,36 @@ import org.outboxconnect.operations.internal.server.Outbox;
 final class DebeziumRules {
 
   private static final String HEARTBEAT_QUERY = "heartbeat.action.query";
-  private static final long MAX_HEARTBEAT_MILLIS = 20_000;
 
   /**
-   * The longest heartbeat interval that the one-table setup may have without a warning. An idle
+   * The longest heartbeat interval that causes no warning. An idle
    * slot advances only after a heartbeat and the worker's next offset flush. The monitor reports a
    * slot that has not advanced for three minutes. This interval plus the worker's default flush
    * interval stays below those three minutes.
    */
-  private static final long MAX_ONE_TABLE_HEARTBEAT_MILLIS = 60_000;
-
-  private static final Pattern BEAT =
-      Pattern.compile("(?i)\\boutbox_beat\\s*\\(\\s*(?:slot\\s*=>\\s*)?(?:'([^']*)')?");
+  private static final long MAX_HEARTBEAT_MILLIS = 60_000;
 
   private DebeziumRules() {}
+
+  /**
+   * Whether the settings show that the connector reads the full installation. Only that has the
+   * function {@code outbox_beat} and the table {@code outbox_heartbeat}, and only its connectors
+   * have the SMT {@code OutboxMessage}.
+   */
+  static boolean readsFullInstallation(Setup setup) {
+    return setup.usesOurSchema()
+        && (setup.is(HEARTBEAT_QUERY, ".*outbox_(beat|heartbeat).*")
+            || setup.is("table.exclude.list", ".*outbox_heartbeat.*")
+            || setup.model.transform("OutboxMessage").isPresent());
+  }
+
+  static void refuseFullInstallation(Setup setup) {
+    setup.error(
+        "settles-no-rows",
+        "connector.class",
+        "it neither deletes nor marks the rows that it has delivered, so the outbox of a full installation grows without limit",
+        "run `outboxctl install --connect URL`, which moves the connector to OutboxCdcSource");
+  }
 
   static void check(Setup setup) {
     slot(setup);
@@ -79,10 +92,7 @@ final class DebeziumRules {
           "publication-name",
           "publication.name",
           "Debezium does not quote the name, so the server looks for another publication, and PostgreSQL 18 then skips every event",
-          "use at most 63 lower-case letters, digits and _"
-              + (setup.isOneTable()
-                  ? ""
-                  : "; for an installed outbox, choose a new one, as in `outboxctl recover --connect URL --publication outbox_events`"));
+          "use at most 63 lower-case letters, digits and _");
     }
     String key = "publication.autocreate.mode";
     if (setup.is("plugin.name", "pgoutput")
@@ -192,22 +202,12 @@ final class DebeziumRules {
 
   private static void heartbeat(Setup setup) {
     String effect = "while the outbox is idle, the slot retains all WAL of the server";
-    Matcher beat = BEAT.matcher(setup.value(HEARTBEAT_QUERY));
-    String slot = setup.value("slot.name");
-    String interval = setup.value("heartbeat.interval.ms").strip();
-    boolean isOneTable = setup.isOneTable();
-    String preset =
-        isOneTable
-            ? setup.oneTablePreset() + ", or in outbox-debezium.json for a full installation"
-            : "outbox-debezium.json, or in outbox-one-table-debezium.json for the one-table setup";
-    long longest = isOneTable ? MAX_ONE_TABLE_HEARTBEAT_MILLIS : MAX_HEARTBEAT_MILLIS;
-    if (interval.matches("\\d{1,10}") && Long.parseLong(interval) > longest) {
+    String preset = setup.oneTablePreset();
+    if (setup.number("heartbeat.interval.ms").orElse(0L) > MAX_HEARTBEAT_MILLIS) {
       setup.warn(
           "heartbeat-slow",
           "heartbeat.interval.ms",
-          isOneTable
-              ? "an idle slot advances only after a heartbeat, so the monitor can report a healthy connector as blocked"
-              : "the status and the monitor measure the delay by heartbeats, so they report a healthy connector as late",
+          "an idle slot advances only after a heartbeat, so the monitor can report a healthy connector as blocked",
           "set it to 10000");
     }
     if (setup.is("heartbeat.interval.ms", "0")) {
@@ -220,50 +220,22 @@ final class DebeziumRules {
       setup.warn("heartbeat-without-query", HEARTBEAT_QUERY, effect, "set it as in " + preset);
     } else if (setup.is(
         HEARTBEAT_QUERY, ".*pg_logical_emit_message\\s*\\(\\s*(transactional\\s*=>\\s*)?'?f.*")) {
-      setup.report(
-          setup.model.transform("OutboxMessage").isPresent(),
+      setup.warn(
           "heartbeat-not-transactional",
           HEARTBEAT_QUERY,
           "after a restart, Debezium discards messages and retains WAL until the next transaction",
           "pass true as the first argument");
-    } else if (beat.find()
-        && !slot.isEmpty()
-        && !slot.equals(Objects.requireNonNullElse(beat.group(1), "outbox"))) {
-      setup.warn(
-          "heartbeat-other-slot",
-          HEARTBEAT_QUERY,
-          "the heartbeat fails, or counts for another slot",
-          "pass '%s' to outbox_beat".formatted(slot));
     }
   }
 
   private static void messages(Setup setup) {
-    String include = "message.prefix.include.list";
-    String exclude = "message.prefix.exclude.list";
-    String key = setup.has(include) ? include : exclude;
-    if (!setup.usesOurSchema() || setup.isReference(key)) {
-      return;
-    }
-    boolean readsMessages = setup.model.transform("OutboxMessage").isPresent();
-    if (readsMessages && setup.lists(key, "outbox.public.outbox") != key.equals(include)) {
-      setup.error(
-          "messages-shut-out",
-          key,
-          "Debezium drops the events of outbox_emit",
-          "set only " + include + "=outbox\\..*");
-    } else if (!setup.has(key)) {
+    String key = "message.prefix.exclude.list";
+    if (setup.usesOurSchema() && !setup.has(key) && !setup.has("message.prefix.include.list")) {
       setup.warn(
           "messages-let-through",
           key,
           "every logical decoding message of the database enters the SMT chain",
-          readsMessages ? "set " + include + "=outbox\\..*" : "set it to (?s).*");
-    }
-    if (readsMessages && setup.isNot("binary.handling.mode", "bytes")) {
-      setup.error(
-          "messages-not-bytes",
-          "binary.handling.mode",
-          "OutboxMessage fails on the first message",
-          "remove it");
+          "set it to (?s).*");
     }
   }
 

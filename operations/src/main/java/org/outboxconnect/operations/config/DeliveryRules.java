@@ -137,7 +137,7 @@ final class DeliveryRules {
           "converter-without-effect",
           key,
           "Debezium's own class cannot carry binary payloads or tombstones, even with this converter",
-          setup.isOneTable() ? USE_STRING : "use OutboxCdcSource, or " + USE_STRING);
+          USE_STRING);
     }
   }
 

@@ -97,7 +97,6 @@ final class FilterRules {
             .transform(Plugin.ROUTER)
             .filter(router -> !setup.has(router.key("predicate")))
             .isPresent();
-    String heartbeats = "public.outbox_heartbeat";
     if (setup.isOneTable()) {
       // Require a table filter only if Debezium creates the publication. The SQL script of the
       // one-table setup creates a publication that contains only the outbox table, so a connector
@@ -109,22 +108,13 @@ final class FilterRules {
             "the first row of any other captured table fails the task",
             "list the outbox table, or set publication.autocreate.mode=disabled");
       }
-    } else if (!filtered && (unconditional || setup.usesOurSchema())) {
+    } else if (!filtered && unconditional) {
       setup.report(
-          setup.usesOurSchema() || !setup.is("publication.autocreate.mode", "disabled"),
+          !setup.is("publication.autocreate.mode", "disabled"),
           "tables-not-limited",
           INCLUDE,
           "the first row of any other captured table fails the task",
-          setup.usesOurSchema()
-              ? "set table.exclude.list=.*\\.outbox_heartbeat"
-              : "list the outbox table");
-    } else if (setup.is("heartbeat.action.query", ".*(?<!\\.)outbox_beat.*")
-        && setup.lists(INCLUDE, heartbeats)) {
-      setup.error(
-          "tables-not-limited",
-          INCLUDE,
-          "the first row of outbox_heartbeat fails the task",
-          "list only outbox tables");
+          "list the outbox table");
     }
   }
 

@@ -103,28 +103,10 @@ final class Setup {
    * table, whereas the <i>full installation</i> adds SQL functions and further tables.
    *
    * <p>A connector of the one-table setup is {@code OneTableOutboxSource}, or Debezium's {@code
-   * PostgresConnector} with this project's SMTs. The latter uses neither the full installation's
-   * heartbeat query nor the SMT {@code OutboxMessage}. In addition, one of these conditions must
-   * hold:
-   *
-   * <ul>
-   *   <li>The connector has the heartbeat query of the one-table setup, which contains the text
-   *       {@code 'outbox-heartbeat'}.
-   *   <li>The connector has neither {@code table.include.list} nor {@code table.exclude.list}.
-   *       Either filter would suggest the full installation, because a connector of the full
-   *       installation needs a filter to exclude the heartbeat table.
-   * </ul>
+   * PostgresConnector} with this project's SMTs.
    */
   boolean isOneTable() {
-    String heartbeat = config.getOrDefault("heartbeat.action.query", "");
-    boolean hasTableFilter = has("table.include.list") || has("table.exclude.list");
-    return kind == Kind.ONE_TABLE
-        || (kind == Kind.DEBEZIUM
-            && usesOurSchema()
-            && !is("heartbeat.action.query", ".*outbox_(beat|heartbeat).*")
-            && !isReference("heartbeat.action.query")
-            && model.transform("OutboxMessage").isEmpty()
-            && (heartbeat.contains("'outbox-heartbeat'") || !hasTableFilter));
+    return kind == Kind.ONE_TABLE || (kind == Kind.DEBEZIUM && usesOurSchema());
   }
 
   /** The preset of the one-table setup that has this connector's class. */

@@ -186,7 +186,7 @@ class ConnectorCheckTest {
       textBlock =
           """
       cdc ; name=outbox ; E shared-name, E shared-slot, W shared-publication, W shared-topic-prefix
-      debezium ; name=b & slot.name=b & topic.prefix=b & publication.autocreate.mode=filtered ; E shared-publication-altered
+      one-table-debezium ; name=b & slot.name=b & topic.prefix=b & publication.autocreate.mode=filtered ; E shared-publication-altered
       cdc ; name=b & topic.prefix=b & database.dbname=b ; E shared-slot
       cdc ; name=b & topic.prefix=b & database.hostname=b ;
       polling ; name=b ;

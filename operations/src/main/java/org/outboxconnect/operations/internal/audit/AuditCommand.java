@@ -1,6 +1,5 @@
 package org.outboxconnect.operations.internal.audit;
 
-import java.time.Duration;
 import java.util.Set;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.jspecify.annotations.Nullable;
@@ -68,26 +67,16 @@ public final class AuditCommand extends Subcommand {
   private @Nullable String topicPattern;
 
   @Option(
-      names = "--wait",
-      paramLabel = "DURATION",
-      order = 5,
-      description =
-          "How long to wait for the slot to confirm unmarked rows that are not in Kafka. After"
-              + " that, they count as in flight. It must exceed the worker's"
-              + " offset.flush.interval.ms. Default: 75s.")
-  private String wait = "75s";
-
-  @Option(
       names = "--limit",
       paramLabel = "N",
-      order = 6,
+      order = 5,
       description = "How many events to list per result, up to 10000. Default: 10.")
   private int limit = 10;
 
   @Option(
       names = "--rows-per-pass",
       paramLabel = "N",
-      order = 7,
+      order = 6,
       description =
           "Rows in memory at once, at 80 bytes each plus 72 MB. Each pass reads the topics, and must hold whole aggregates. Default: what the heap holds.")
   private long rowsPerPass = Math.min(heapRows() * 19 / 20, 100_000_000);
@@ -100,7 +89,6 @@ public final class AuditCommand extends Subcommand {
       throw CommandException.usage(
           "--limit or --rows-per-pass is out of range", "see outboxctl audit --help");
     }
-    Duration slotWait = Times.duration("--wait", wait);
     Filter filter =
         new Filter(aggregateType, time(context, "--since", since), time(context, "--until", until));
     context.kafka();
@@ -116,7 +104,6 @@ public final class AuditCommand extends Subcommand {
             context,
             routing,
             new OutboxReader(context.database(), outbox, filter),
-            slotWait,
             new Report(limit));
     long rows = audit.reader().count(new Part(0, 1));
     int passes = Math.toIntExact((rows + rowsPerPass - 1) / rowsPerPass);
@@ -141,8 +128,7 @@ public final class AuditCommand extends Subcommand {
         10_000, (Runtime.getRuntime().maxMemory() - RESERVED_BYTES) / Rows.BYTES_PER_ROW);
   }
 
-  private record Audit(
-      Context context, Routing routing, OutboxReader reader, Duration slotWait, Report report) {
+  private record Audit(Context context, Routing routing, OutboxReader reader, Report report) {
 
     /**
      * Compares one part of the outbox's rows with the Kafka topics. The audit divides the rows into
@@ -150,32 +136,18 @@ public final class AuditCommand extends Subcommand {
      *
      * <p>This method reads the rows first, and the topics afterwards. An event that was published
      * before its row was read is therefore in its topic when the topic is read, and is not reported
-     * as missing.
-     *
-     * <p>Suppose that a row has no record in Kafka, and is not marked as published. Its event is
-     * either missing or merely in flight. To tell these cases apart, this method waits until the
-     * CDC relay has confirmed the current end of the WAL to its slot, and then reads the records
-     * that have arrived meanwhile. If the wait times out, the event counts as in flight.
+     * as missing. A row that was still pending counts as in flight if it has no record.
      */
     void compare(Part part) throws Exception {
       Topics topics = new Topics(context.kafka(), context.output());
       Comparison comparison =
           reader.read(part, rows -> new Comparison(fitting(rows), routing, topics, report));
       topics.readOn(comparison.topicNames(), comparison::compare);
-      boolean confirmed = comparison.dependsOnSlot() && reader.awaitSlots(slotWait);
-      // Read the table outbox_held, in which the relay keeps the events that it cannot send yet.
-      // This must happen after the wait for the slot, and before the topics are read again. The
-      // relay stores such an event in the table before the slot advances past the event, and keeps
-      // it there until Kafka has it. With this order of reads, the audit finds the event either in
-      // the table or in its topic.
-      reader.readHeld(comparison::noteHeld);
-      if (confirmed) {
-        topics.readOn(comparison.topicNames(), comparison::compare);
-      }
+      reader.readParked(comparison::noteParked);
       if (comparison.hasAbsentRows()) {
         readQuarantine(comparison);
       }
-      comparison.finish(confirmed);
+      comparison.finish();
     }
 
     private void readQuarantine(Comparison comparison) throws Exception {

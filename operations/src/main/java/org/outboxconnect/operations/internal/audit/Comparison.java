@@ -81,8 +81,11 @@ final class Comparison implements Consumer<Row> {
             checksums.ofRow(row, row.value()));
     if (row.published) {
       rows.set(number, Flag.PUBLISHED);
-    } else if (row.parked || row.fallback) {
-      rows.set(number, row.parked ? Flag.PARKED : Flag.WAITING);
+    } else if (row.parked) {
+      rows.set(number, Flag.PARKED);
+    }
+    if (row.discarded) {
+      rows.set(number, Flag.DISCARDED);
     }
   }
 
@@ -101,7 +104,7 @@ final class Comparison implements Consumer<Row> {
 
   /**
    * Compares a Kafka record with the outbox row of the same event. A record without a row is
-   * normal, and is not reported. For example, the write mode {@code TRANSIENT} keeps no row, and
+   * normal, and is not reported. For example, the relay deletes the row of a transient event, and
    * housekeeping deletes old rows.
    */
   void compare(ConsumerRecord<byte[], byte[]> record) {
@@ -226,10 +229,10 @@ final class Comparison implements Consumer<Row> {
     }
   }
 
-  void noteHeld(UUID id, boolean isParked) {
+  void noteParked(UUID id) {
     int row = rows.find(id, each -> !rows.is(each, Flag.PUBLISHED));
     if (row != NONE) {
-      rows.set(row, isParked ? Flag.PARKED : Flag.WAITING);
+      rows.set(row, Flag.PARKED);
     }
   }
 
@@ -242,22 +245,12 @@ final class Comparison implements Consumer<Row> {
     return absentRows().findAny().isPresent();
   }
 
-  /**
-   * Whether the audit has to look at the replication slot before it can classify the rows for which
-   * it has found no record. Suppose that such a row is not marked as published. If the relay has
-   * confirmed an LSN after the row's commit, the event should be in Kafka. Otherwise, the event is
-   * still in flight.
-   */
-  boolean dependsOnSlot() {
-    return absentRows().anyMatch(row -> judge(row, false) != judge(row, true));
-  }
-
   /** Reports the rows whose record has not arrived. */
-  void finish(boolean slotHasConfirmed) {
+  void finish() {
     absentRows()
         .forEach(
             row -> {
-              Kind kind = judge(row, slotHasConfirmed);
+              Kind kind = judge(row);
               if (kind == Kind.MISSING) {
                 report.add(kind, () -> missing(row));
               } else {
@@ -274,13 +267,15 @@ final class Comparison implements Consumer<Row> {
     return new Example(Kind.MISSING.toString(), rows.id(row).toString(), topic, null, detail);
   }
 
-  private Kind judge(int row, boolean slotHasConfirmed) {
+  private Kind judge(int row) {
     if (rows.is(row, Flag.QUARANTINED)) {
       return Kind.QUARANTINED;
     } else if (rows.is(row, Flag.PARKED)) {
       return Kind.PARKED;
-    } else if (!rows.is(row, Flag.PUBLISHED) && (!slotHasConfirmed || rows.is(row, Flag.WAITING))) {
+    } else if (!rows.is(row, Flag.PUBLISHED)) {
       return Kind.IN_FLIGHT;
+    } else if (rows.is(row, Flag.DISCARDED)) {
+      return Kind.DISCARDED;
     }
     return mayBeDeleted(row) || mayBeCompacted(row) ? Kind.EXPIRED : Kind.MISSING;
   }

@@ -5,10 +5,7 @@ import static java.util.Objects.requireNonNull;
 import java.nio.ByteBuffer;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
-import java.util.Map;
 import java.util.UUID;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
@@ -36,9 +33,9 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
   private static final int COPY_HEADER_BYTES = 19;
 
   /**
-   * A query that returns SQL text: the FROM and WHERE clauses that select the audited rows. With a
-   * polling relay, the command {@code outboxctl replay} sends an event again by inserting a copy of
-   * the event's row. The clauses leave out those copies.
+   * A query that returns SQL text: the FROM and WHERE clauses that select the audited rows. The
+   * command {@code outboxctl replay} sends an event again by inserting a copy of the event's row.
+   * The clauses leave out those copies.
    */
   private static final String SOURCE =
       """
@@ -58,8 +55,7 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
       COPY (
         SELECT id, position, date_part('epoch', created_at), aggregate_type, aggregate_id, event_type,
           payload::text, headers::text, published_at IS NOT NULL,
-          published_at IS NULL AND EXISTS (
-            SELECT FROM (SELECT outbox_table, position AS at FROM outbox_fallback) AS flag WHERE outbox_table = %d AND at = position),
+          id IN (SELECT discarded.id FROM outbox_discarded AS discarded WHERE discarded.outbox_table = %d),
           published_at IS NULL AND %s %s) TO STDOUT (FORMAT binary)
       """;
 
@@ -130,51 +126,17 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
   }
 
   /**
-   * Reads the outbox's undelivered events that are stored in the table {@code outbox_held}. For
-   * each event, {@code sink} receives the event's ID and whether the event is <i>parked</i>, which
-   * means that the relay could not send it. An event that is not parked either waits behind a
-   * parked event, waits for its topic, or was moved out of the slot by {@code outboxctl spill}.
+   * Passes the ID of each event that the CDC connector has <i>parked</i>, because it could not send
+   * it. The connector stores such events in the table {@code outbox_held}.
    */
-  void readHeld(BiConsumer<UUID, Boolean> sink) throws SQLException {
+  void readParked(Consumer<UUID> sink) throws SQLException {
     if (database.holds("SELECT pg_relation_size('outbox_held') > 0")) {
       database
           .query(
-              "SELECT event_id, state = 'parked' FROM outbox_held WHERE outbox_table = ?::regclass",
-              row -> Map.entry(row.getObject(1, UUID.class), row.getBoolean(2)),
+              "SELECT event_id FROM outbox_held WHERE outbox_table = ?::regclass AND state = 'parked'",
+              row -> row.getObject(1, UUID.class),
               outbox.table())
-          .forEach(event -> sink.accept(event.getKey(), event.getValue()));
+          .forEach(sink);
     }
-  }
-
-  /**
-   * Waits until the confirmed position of each of the outbox's slots has reached the current end of
-   * the WAL. Returns false if that takes longer than {@code limit}, or if the outbox has no slots
-   * to wait for.
-   */
-  boolean awaitSlots(Duration limit) throws SQLException, InterruptedException {
-    if (outbox.relay().matches("polling|switching") || !haveConfirmed("0/0")) {
-      return false;
-    }
-    String end = requireNonNull(database.text("SELECT pg_current_wal_insert_lsn()"));
-    long deadline = System.nanoTime() + limit.toNanos();
-    while (!haveConfirmed(end)) {
-      if (System.nanoTime() - deadline > 0) {
-        return false;
-      }
-      Thread.sleep(200);
-    }
-    return true;
-  }
-
-  private boolean haveConfirmed(String lsn) throws SQLException {
-    return outbox.slots().size()
-        == database.number(
-            """
-            SELECT count(*) FROM pg_replication_slots
-            WHERE slot_name = ANY (?::text[]) AND database = current_database() AND confirmed_flush_lsn >= ?::pg_lsn
-              AND NOT pg_is_in_recovery()
-            """,
-            outbox.slots().toArray(String[]::new),
-            lsn);
   }
 }

@@ -21,9 +21,10 @@ final class Report {
     OUT_OF_ORDER(true, "Arrived after a later event. Check that writers lock the aggregate."),
     DUPLICATED(false, "Harmless: delivery is at least once, and inboxes skip duplicates."),
     REPLAYED(false, "Sent again by a replay."),
-    IN_FLIGHT(false, "Not known to be published yet."),
+    IN_FLIGHT(false, "Still pending: the relay has not delivered them yet."),
     PARKED(false, "See outboxctl parked list."),
     QUARANTINED(false, "See outboxctl quarantine list."),
+    DISCARDED(false, "Discarded by an operator, so they were never sent."),
     EXPIRED(false, "Not verifiable: Kafka's retention or compaction may have removed them.");
 
     private final boolean isFinding;
@@ -84,7 +85,7 @@ final class Report {
     output.field("records", records);
     output.message("Compared %d retained rows with %d records.".formatted(rows, records));
     if (rows == 0) {
-      output.warning("No rows match. TRANSIENT and WAL_MESSAGE events leave no row to audit.");
+      output.warning("No rows match. A transient event leaves no row to audit once it is delivered.");
     } else if (uncompared > 0) {
       output.warning(
           ("The headers of %d rows were not compared, because they are invalid or have too many different names."
@@ -95,7 +96,7 @@ final class Report {
     if (inFlight > 0) {
       output.warning(
           ("%d events are not in Kafka and count as in flight, so the audit cannot tell whether they will arrive."
-                  + " [Hint: check the relay with outboxctl status, and repeat the audit with a longer --wait]")
+                  + " [Hint: check the relay with outboxctl status, and repeat the audit]")
               .formatted(inFlight));
     }
     List<Total> totals = new ArrayList<>();

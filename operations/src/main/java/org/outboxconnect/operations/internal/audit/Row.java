@@ -25,7 +25,7 @@ final class Row implements OutboxRow {
   final byte @Nullable [] key;
   final @Nullable Envelope envelope;
   final boolean published;
-  final boolean fallback;
+  final boolean discarded;
   final boolean parked;
   private final byte[] payload;
   private final String eventType;
@@ -44,7 +44,7 @@ final class Row implements OutboxRow {
     payload = next(fields);
     headers = new String(next(fields), UTF_8);
     published = next(fields)[0] != 0;
-    fallback = next(fields)[0] != 0;
+    discarded = next(fields)[0] != 0;
     parked = next(fields)[0] != 0;
     format = HeaderSet.formatOf(headers);
     envelope =

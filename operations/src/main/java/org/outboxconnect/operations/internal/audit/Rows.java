@@ -19,12 +19,8 @@ final class Rows {
   enum Flag {
     /** The row's column {@code published_at} is set, which marks the event as published. */
     PUBLISHED,
-    /**
-     * The event waits in {@code outbox_held}, or has stayed in the outbox table because the
-     * replication slot cannot deliver it. The relay sends such an event from its table, so the
-     * slot's position does not show whether the event was delivered.
-     */
-    WAITING,
+    /** An operator has discarded the event, which marks its row as published without sending it. */
+    DISCARDED,
     PARKED,
     QUARANTINED,
     /**

@@ -25,10 +25,9 @@ import picocli.CommandLine.Option;
 @Command(
     name = "cleanup",
     description = {
-      "Mark delivered rows, delete expired ones, maintain partitions, and prune the inbox.",
-      "It never deletes an unpublished event. Under CDC, one run notes the new rows and"
-          + " a later run marks them. It needs the outbox's housekeeper role, or its owner role for"
-          + " partitions."
+      "Delete expired rows, maintain partitions, and prune the inbox.",
+      "It never deletes an unpublished event. It needs the outbox's housekeeper role, or its owner"
+          + " role for partitions."
     })
 public final class CleanupCommand extends Subcommand {
 
@@ -131,6 +130,7 @@ public final class CleanupCommand extends Subcommand {
 
   private static void addOutbox(Round round, OutboxAdmin outbox, Duration retention) {
     String table = outbox.name();
+    // The CDC connector marks rows itself, except on a schema that has not been upgraded yet.
     if (outbox.needsMarking()) {
       round.add(
           table,

@@ -11,7 +11,6 @@ import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.diagnosis.internal.rules.FindingKind;
 import org.outboxconnect.internal.standby.StandbyCopy;
 import org.outboxconnect.operations.internal.cli.Context;
-import org.outboxconnect.operations.internal.install.CopyAdvice;
 import org.outboxconnect.operations.internal.install.LeftoverSlot;
 import org.outboxconnect.operations.internal.install.Registration;
 import org.outboxconnect.operations.internal.server.Outbox;
@@ -20,7 +19,6 @@ import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.ServerRisks;
 import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.operations.internal.server.StandbySlots;
-import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.schema.internal.SchemaPart;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.storeadmin.Finding;
@@ -55,7 +53,7 @@ final class DatabaseChecks {
   private static final String UNPROTECTED =
       """
       SELECT slot, obstacle FROM unnest(?::text[]) AS slot, outbox_spill_obstacle(slot) AS obstacle
-      WHERE obstacle IS NOT NULL OR NOT EXISTS (SELECT FROM outbox_spills WHERE slot_name = slot AND checked_at > now() - interval '1 hour')
+      WHERE obstacle IS NOT NULL OR NOT EXISTS (SELECT FROM outbox_slots WHERE slot_name = slot AND spill_checked_at > now() - interval '1 hour')
       """;
 
   private static final String WAITING = "Events are not delivered";
@@ -137,8 +135,10 @@ final class DatabaseChecks {
       ServerRisks.of(database, slots).forEach(report::add);
       report.omitTrends();
     }
-    report.ifPermitted("The schedule of outboxctl spill", () -> spills(outboxes));
-    report.ifPermitted("The setting of --copy-after", () -> adviseCopies(outboxes));
+    if (!new PostgresAdmin(database).isOutdated()) {
+      report.ifPermitted("The schedule of outboxctl spill", () -> spills(outboxes));
+    }
+    new ConstraintChecks(database, report).run(outboxes);
     new GrantChecks(database, report).run(outboxes);
     new AdoptionChecks(database, report).run();
     report.ifPermitted(
@@ -194,44 +194,43 @@ final class DatabaseChecks {
   }
 
   private String remedy(Outbox outbox, String usual) throws SQLException {
-    OutboxProblem problem = outbox.problem(database);
-    boolean mayBeNew =
-        !outbox.hadSlot() && problem != null && problem.code().equals("slot_missing");
     Optional<String> afterReset =
         outbox.usesSlot() ? Optional.empty() : LeftoverSlot.remedy(context);
     if (afterReset.isPresent()) {
       return afterReset.get();
     }
-    return outbox.original(database) != null
-        ? Registration.remedyForCopy(database)
-        : usual + (mayBeNew ? ", or `outboxctl install` if it never had a slot" : "");
+    return outbox.original(database) != null ? Registration.remedyForCopy(database) : usual;
   }
 
   /**
-   * Reports the slots that {@code outboxctl spill} does not protect. That command moves the events
-   * of a stalled slot into a table, so that the slot can release its WAL. A slot is unprotected if
-   * the command would refuse it. A slot also counts as unprotected if the command has not checked
-   * it in the last hour, which suggests that the command is not scheduled.
-   *
-   * <p>This method skips an outbox for which an error has already been reported, because a broken
-   * slot is reported by another check.
+   * Whether another check has reported a problem of this outbox. The checks of its slot are then
+   * skipped, because the connector does not read a slot that is broken or has been dropped.
+   */
+  private boolean hasProblem(Outbox outbox) {
+    return report.hasError(outbox.table()) || report.has("outbox-problem", outbox.table());
+  }
+
+  /**
+   * Reports the slots that {@code outboxctl spill} does not protect. That command drops a stalled
+   * slot, which releases its WAL. A slot is unprotected if the command would refuse it. A slot also
+   * counts as unprotected if the command has not checked it in the last hour, which suggests that
+   * the command is not scheduled.
    */
   private void spills(List<Outbox> outboxes) throws SQLException {
     String[] slots =
         outboxes.stream()
-            .filter(each -> each.needsSlot() && !report.hasError(each.table()))
+            .filter(each -> each.needsSlot() && !hasProblem(each))
             .flatMap(each -> each.slots().stream())
             .toArray(String[]::new);
     String limit = database.text("SELECT nullif(current_setting('max_slot_wal_keep_size'), '-1')");
     String risk =
         limit == null
             ? "nothing bounds its WAL, which can fill the disk, because max_slot_wal_keep_size is unlimited"
-            : "more than %s of WAL invalidates it, which stops delivery and loses the transient events that have no safety copy"
-                .formatted(limit);
+            : "it retains up to %s of WAL, until PostgreSQL invalidates it".formatted(limit);
     String unscheduled =
         "No spill has checked slot %s in the last hour. If its connector stalls, %s. [Hint: run `outboxctl spill --above auto --yes` every minute (docs/operations/spilling.md)]";
     String refused =
-        "Slot %s cannot be spilled, because %s. If its connector stalls, %s. [Hint: remove that cause, or be ready to retire the slot (docs/operations/slot-recovery.md#when-spilling-is-refused)]";
+        "Spill would not drop slot %s, because %s. If its connector stalls, %s. [Hint: remove that cause (docs/operations/spilling.md)]";
     database
         .query(
             UNPROTECTED,
@@ -250,7 +249,7 @@ final class DatabaseChecks {
           "spill-schedule",
           database.url().database(),
           parts.problem(),
-          "A long outage needs a manual repair",
+          "WAL accumulates during a long outage",
           parts.hint());
     } else {
       report.advise("spill-schedule", text);
@@ -258,29 +257,8 @@ final class DatabaseChecks {
   }
 
   /**
-   * Recommends a <i>safety copy</i> of every event if the server can invalidate the slot. A safety
-   * copy is a duplicate in a table, from which the event can be restored after the slot is lost.
-   * The recommendation is reported as advice, which does not affect the exit code, even with {@code
-   * --production}, because a setup without copies is supported.
-   */
-  private void adviseCopies(List<Outbox> outboxes) throws SQLException {
-    for (Outbox outbox : outboxes) {
-      CopyAdvice advice =
-          outbox.relay().equals("cdc")
-              ? CopyAdvice.of(database, outbox.table(), outbox.slots())
-              : null;
-      if (advice != null
-          && !database.holds(
-              "SELECT copy_after = interval '0' FROM outbox_copy_times WHERE outbox_table = to_regclass(?)",
-              outbox.table())) {
-        report.advise("copy-after", advice.recommendation(outbox.table()));
-      }
-    }
-  }
-
-  /**
-   * Reports standbys that may lack a usable copy of the outbox's slot. Promoting such a standby can
-   * lose undelivered events. A slot that several outboxes share is checked only once. After a
+   * Reports standbys that may lack a usable copy of the outbox's slot. Promoting such a standby
+   * loses the slot. A slot that several outboxes share is checked only once. After a
    * standby has been reported under the rule {@code standby-unsynced}, no further slots are
    * checked.
    */
@@ -294,7 +272,7 @@ final class DatabaseChecks {
             "standby-unsynced",
             "slot " + state.slot(),
             entry.copy().problem(entry.name()),
-            "Promoting that standby can lose undelivered events",
+            "Promoting that standby can lose the slot, so that pending events arrive in insertion order instead of commit order",
             StandbyCopy.FIX);
       } else {
         report.unchecked(
@@ -313,10 +291,10 @@ final class DatabaseChecks {
           "wal-level",
           database.url().database(),
           "wal_level is " + walLevel,
-          "No slot can be created, so CDC delivers nothing",
+          "No slot can be created, so the connector cannot stream events",
           "run `ALTER SYSTEM SET wal_level = logical`, and restart PostgreSQL; or run `outboxctl install --relay polling`");
     }
-    if (!report.hasError(state.table())) {
+    if (!hasProblem(state)) {
       for (String slot :
           database.query(
               "SELECT slot_name FROM pg_replication_slots WHERE slot_name = ANY (?::text[]) AND NOT active",
@@ -349,7 +327,7 @@ final class DatabaseChecks {
           "failover-unsafe",
           "slot " + slot,
           "The server has a standby, but the slot is not a failover slot or synchronized_standby_slots is empty",
-          "A promotion can lose undelivered events, or undo commits whose events were delivered",
+          "A promotion can lose the slot, and can undo commits whose events were delivered",
           "follow docs/operations/failover.md; it needs PostgreSQL 17 or newer");
     }
   }

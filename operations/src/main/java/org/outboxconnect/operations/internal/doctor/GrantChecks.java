@@ -39,11 +39,6 @@ final class GrantChecks {
       WHERE roleid = to_regrole(?) AND NOT admin_option AND NOT pg_has_role(member, roleid, 'USAGE') ORDER BY 1
       """;
 
-  private static final String EMITTERS =
-      """
-      SELECT oid::regprocedure::text FROM pg_proc WHERE proname = 'pg_logical_emit_message' AND pronamespace = 'pg_catalog'::regnamespace
-      """;
-
   private static final String ONLY_STATUS =
       "[^;]*REVOKE ALL ON ROUTINE [^,;]*\\.outbox_read_status\\(\\) FROM (?!PUBLIC )[^;]*;";
 
@@ -109,9 +104,6 @@ final class GrantChecks {
     writersWithoutInheritance();
     new StrayGrants(database, report, roles).run();
     report.ifPermitted("Other logins' access", new AccessChecks(database, report, roles)::run);
-    if (outboxes.stream().anyMatch(Outbox::messages)) {
-      messages();
-    }
   }
 
   private void writersWithoutInheritance() throws SQLException {
@@ -164,35 +156,5 @@ final class GrantChecks {
         }
       }
     }
-  }
-
-  private void messages() throws SQLException {
-    List<String> denied =
-        emitters(
-            "AND NOT has_function_privilege(to_regrole('%s'), oid, 'EXECUTE')"
-                .formatted(roles.name("owner")));
-    if (!denied.isEmpty()) {
-      report.error(
-          "emit-denied",
-          "pg_logical_emit_message",
-          roles.name("owner") + " may not call it",
-          "outbox_emit fails",
-          "run `GRANT EXECUTE ON FUNCTION %s TO %s`"
-              .formatted(String.join(", ", denied), roles.name("owner")));
-    }
-    List<String> open = emitters("AND has_function_privilege('public', oid, 'EXECUTE')");
-    if (!open.isEmpty() && open.size() < emitters("").size()) {
-      report.warn(
-          "emit-public",
-          "pg_logical_emit_message",
-          "It was revoked from PUBLIC, but not in every overload",
-          "Any role can still forge events",
-          "run `REVOKE EXECUTE ON FUNCTION %1$s FROM PUBLIC; GRANT EXECUTE ON FUNCTION %1$s TO %2$s`"
-              .formatted(String.join(", ", open), roles.name("owner")));
-    }
-  }
-
-  private List<String> emitters(String condition) throws SQLException {
-    return database.query(EMITTERS + condition, row -> row.getString(1));
   }
 }

@@ -62,7 +62,7 @@ record HardeningChecks(PostgresDatabase database, Report report) {
     if (!grants.isEmpty()) {
       report.advise(
           "catalog-denied",
-          "The outbox roles may not read some of PostgreSQL's system views. Writers then store copies or fallback rows that may be needless, and the connector, recovery and cleanup can fail. [Hint: as a superuser, run `%s`]"
+          "The outbox roles may not read some of PostgreSQL's system views. The connector, the status, recovery and cleanup can then fail. [Hint: as a superuser, run `%s`]"
               .formatted(String.join("; ", grants)));
     }
   }

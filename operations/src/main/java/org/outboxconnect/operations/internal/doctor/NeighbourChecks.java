@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.postgresql.OneTable;
 import org.outboxconnect.operations.internal.cli.Context;
@@ -70,10 +69,10 @@ final class NeighbourChecks {
               .filter(each -> each.model().slot().equals(slot) && mayUseDatabase(each))
               .findFirst();
       if (reader.isEmpty()) {
-        unknownReader(slot, messagePrefixes(outboxes, relays));
+        unknownReader(slot, heartbeatPrefixes(relays));
         subscriber(slot, tables);
       } else if (reader.get().model().isDebezium() && !reader.get().model().isOurs()) {
-        messages(reader.get(), messagePrefixes(outboxes, relays));
+        messages(reader.get(), heartbeatPrefixes(relays));
         tables(reader.get(), tables);
         failure(reader.get());
       }
@@ -97,20 +96,13 @@ final class NeighbourChecks {
   }
 
   /**
-   * Returns the prefixes of the logical decoding messages that the outboxes produce. Writers emit
-   * such messages in the mode {@code WAL_MESSAGE}. A relay that uses Debezium's {@code
-   * PostgresConnector} can emit such messages too, as heartbeats, because some released presets
-   * call {@code pg_logical_emit_message} in {@code heartbeat.action.query}. {@code
-   * OneTableOutboxSource} always does.
+   * Returns the prefixes of the logical decoding messages that the relays of the one-table setup
+   * emit as heartbeats. {@code OneTableOutboxSource} always emits them, and Debezium's {@code
+   * PostgresConnector} does so through its {@code heartbeat.action.query}.
    */
-  private static List<String> messagePrefixes(List<Outbox> outboxes, List<Relay> relays) {
-    Stream<String> heartbeats =
-        relays.stream()
-            .map(Relay::connector)
-            .flatMap(connector -> heartbeatPrefix(connector.model()).stream());
-    return Stream.concat(
-            outboxes.stream().filter(Outbox::messages).map(state -> "outbox." + state.plainName()),
-            heartbeats)
+  private static List<String> heartbeatPrefixes(List<Relay> relays) {
+    return relays.stream()
+        .flatMap(relay -> heartbeatPrefix(relay.connector().model()).stream())
         .toList();
   }
 

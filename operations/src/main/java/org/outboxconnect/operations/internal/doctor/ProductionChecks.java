@@ -190,7 +190,8 @@ record ProductionChecks(Context context, Report report) {
   }
 
   void listInvisible() {
-    report.unchecked("The disk", "it needs room for the WAL limit and the safety copies (step 1).");
+    report.unchecked(
+        "The disk", "it needs room for the WAL limit and the pending rows of an outage (step 1).");
     report.unchecked(
         "Access", "review pg_hba.conf, each ACL, and who can reach Connect's port (steps 1 to 3).");
     report.unchecked(

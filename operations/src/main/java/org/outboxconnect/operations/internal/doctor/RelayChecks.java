@@ -11,7 +11,6 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.connector.Traces;
-import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.operations.config.ConnectorCheck;
 import org.outboxconnect.operations.config.Finding;
 import org.outboxconnect.operations.config.Severity;
@@ -117,12 +116,22 @@ final class RelayChecks {
     Connector connector = relay.connector();
     String subject = Relay.subject(connector);
     state(connector);
+    if (connector.model().isDebezium() && !relay.outboxes().isEmpty()) {
+      report.error(
+          "settles-no-rows",
+          subject,
+          "Debezium's PostgresConnector reads %s, but neither deletes nor marks the rows that it has delivered"
+              .formatted(relay.outboxes().stream().map(Outbox::table).toList()),
+          "The outbox grows without limit, and the next relay sends these events again",
+          "run `outboxctl install --connect URL`, which moves the connector to OutboxCdcSource");
+      return;
+    }
     Set<String> reported = new HashSet<>();
     RecordFormat format = new RecordFormat(context, report, relay);
     for (Finding finding : ConnectorCheck.check(Relay.json(connector))) {
       // If the outboxes are known, drop ConnectorCheck's warning that a table filter may exclude
       // the outbox. ConnectorCheck does not see the database, so it has to guess the outbox's name.
-      // The checks below validate the filters against the actual outboxes.
+      // The connector's own validation, below, compares the filters with the actual outboxes.
       boolean isGuess =
           finding.rule().equals("outbox-filtered")
               && finding.severity() == Severity.WARNING
@@ -137,9 +146,6 @@ final class RelayChecks {
     }
     validate(connector, reported);
     binaryPayloads(relay);
-    if (connector.model().isDebezium() && !relay.outboxes().isEmpty()) {
-      new DebeziumChecks(context, report, relay).run(reported);
-    }
   }
 
   private void binaryPayloads(Relay relay) throws SQLException {
@@ -156,11 +162,8 @@ final class RelayChecks {
             "It accepts binary payloads and tombstones, which connector [%s] cannot carry"
                 .formatted(connector),
             "The task fails at the first such event, and all later events wait",
-            connector.model().isDebezium()
-                ? "run `outboxctl install --connect URL`, which moves it to OutboxCdcSource; or, to reject such writes, run `%sSELECT outbox_set_relay('unknown')`"
-                    .formatted(Installations.IN_EITHER_SCHEMA)
-                : "run `outboxctl install --connect URL --set value.converter=%s`"
-                    .formatted(Connector.CONVERTER));
+            "run `outboxctl install --connect URL --set value.converter=%s`"
+                .formatted(Connector.CONVERTER));
       }
     }
   }

@@ -175,6 +175,11 @@ final class Report {
     return findings.stream().anyMatch(found -> found.rule().equals(rule));
   }
 
+  boolean has(String rule, String subject) {
+    return findings.stream()
+        .anyMatch(found -> found.rule().equals(rule) && found.subject().equals(subject));
+  }
+
   boolean hasError(String subject) {
     return findings.stream()
         .anyMatch(found -> found.subject().equals(subject) && found.severity().equals("error"));

@@ -38,9 +38,7 @@ final class StoreChecks {
 
   /**
    * Recommends an upgrade for each outdated schema. This is only advice, and does not affect the
-   * exit code, because events are still delivered with any supported schema version. Every upgrade
-   * relies on that: the relay is replaced first, and runs on the previous version until the schema
-   * is migrated.
+   * exit code. Another check reports an error if the schema is too old for the relay.
    */
   static void versions(StoreAdmin store, Report report) {
     if (report.has(OUTDATED) || report.has("tables-missing")) {

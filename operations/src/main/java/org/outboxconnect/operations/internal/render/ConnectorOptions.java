@@ -116,7 +116,7 @@ public final class ConnectorOptions {
       split = ",",
       completionCandidates = Presets.Candidates.class,
       order = 8,
-      description = "${COMPLETION-CANDIDATES}. The last is Debezium's own class.")
+      description = "${COMPLETION-CANDIDATES}.")
   public List<String> presets = new ArrayList<>();
 
   /** Where PostgreSQL runs. */
@@ -178,8 +178,6 @@ public final class ConnectorOptions {
       throw CommandException.usage(
           "The polling relay has no slot, publication or shards",
           "scale it with --set tasks.max=N");
-    } else if (shards != null && shards > 1 && presets.contains("wal-message")) {
-      throw CommandException.usage("Shards cannot read messages", "omit --preset wal-message");
     } else if (passwordReference != null && !passwordReference.matches("\\$\\{[^:}]+:[^}]+}")) {
       throw CommandException.usage(
           "--db-password-ref is not a config provider reference",
@@ -373,8 +371,6 @@ public final class ConnectorOptions {
   private void setCdc(Map<String, String> config, String shardSlot, String shardPublication) {
     config.put("slot.name", shardSlot);
     config.put("publication.name", shardPublication);
-    config.computeIfPresent(
-        "heartbeat.action.query", (key, query) -> query.replace("'outbox'", "'" + shardSlot + "'"));
   }
 
   /**

@@ -41,7 +41,7 @@ public final class ExplicitTopicsOption {
     } else if (connector.isDebezium()) {
       throw CommandException.usage(
           "Debezium's own connector class cannot publish explicit topics",
-          "first move to OutboxCdcSource, with outboxctl install and no --preset debezium");
+          "first move to OutboxCdcSource, with outboxctl install");
     }
     config.put(connector.ruleKey(ExplicitTopics.KEY), topics.toString());
     connector.missingConverters().forEach(key -> replaceConverter(config, key));

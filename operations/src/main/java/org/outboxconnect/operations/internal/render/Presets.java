@@ -21,22 +21,13 @@ public final class Presets {
 
   private static final List<String> POLLING = List.of("no-overrides");
   private static final List<String> CDC =
-      List.of(
-          "low-latency",
-          "high-throughput",
-          "exactly-once",
-          "wal-message",
-          "direct",
-          "no-overrides",
-          "debezium");
+      List.of("low-latency", "high-throughput", "exactly-once", "direct", "no-overrides");
   private static final List<List<String>> CONFLICTS =
       List.of(
           List.of("low-latency", "exactly-once"),
           List.of("low-latency", "high-throughput"),
           List.of("no-overrides", "high-throughput"),
-          List.of("direct", "low-latency"),
-          List.of("direct", "debezium"),
-          List.of("debezium", "wal-message"));
+          List.of("direct", "low-latency"));
 
   private Presets() {}
 
@@ -55,8 +46,7 @@ public final class Presets {
    */
   public static Map<String, String> of(Relay relay, List<String> variants) {
     check(relay == Relay.CDC ? CDC : POLLING, variants);
-    String base =
-        relay == Relay.POLLING ? "polling" : variants.contains("debezium") ? "debezium" : "cdc";
+    String base = relay == Relay.POLLING ? "polling" : "cdc";
     Map<String, String> config = new LinkedHashMap<>();
     apply(read("outbox-" + base + ".json").path("config"), config);
     JsonNode differences = read("variants.json");

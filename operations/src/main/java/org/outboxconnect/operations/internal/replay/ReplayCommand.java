@@ -43,7 +43,7 @@ public final class ReplayCommand extends Subcommand {
 
   private static final int DEFAULT_RATE = 1000;
   private static final String NOT_RETAINED =
-      "only retained rows can be replayed. TRANSIENT and WAL_MESSAGE events leave no row, cleanup"
+      "only retained rows can be replayed. The relay deletes the row of a transient event, cleanup"
           + " deletes old rows, and rows that still wait for the relay are left to it. To read"
           + " other events again, reset the offsets of the consumer group";
 

@@ -2,7 +2,6 @@ package org.outboxconnect.operations.internal.status;
 
 import java.sql.SQLException;
 import java.time.Duration;
-import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +19,7 @@ import org.outboxconnect.operations.internal.server.OutboxOption;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.StandbySlots;
+import org.outboxconnect.operations.internal.status.StatusReport.Backlog;
 import org.outboxconnect.storeadmin.Finding;
 import org.outboxconnect.storeadmin.internal.StoreAdmin;
 import org.outboxconnect.storeadmin.internal.StoreAdminException;
@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "status",
     description = {
-      "Show each outbox with its relay, the instances that poll it, its delay, and the events that need attention.",
+      "Show each outbox with its relay, the instances that poll it, its delay, its pending rows, and the events that need attention.",
       "With --connect it also shows the connectors. Exits with 1 if anything needs attention. It needs the outbox's monitor role, and pg_monitor to count dead letters."
     })
 public final class StatusCommand extends Subcommand {
@@ -45,21 +45,13 @@ public final class StatusCommand extends Subcommand {
       """;
 
   /**
-   * Tells whether this role may call {@code outbox_copies_since}, which returns the time since
-   * which writers have been storing safety copies. A safety copy is a copy of an event in a table,
-   * from which the event can be restored if its slot is lost.
+   * Reads the size of an outbox's backlog. The query converts the status to JSON, so that it
+   * returns NULL for a column that an older schema lacks.
    */
-  private static final String MAY_SEE_COPIES =
-      "SELECT has_function_privilege(to_regprocedure('outbox_copies_since(regclass)'), 'EXECUTE')";
-
-  private static final String COPIES_SINCE =
-      "SELECT date_trunc('second', since) FROM outbox_copies_since(?::regclass) AS since WHERE since IS NOT NULL";
-
   private static final String BACKLOG =
       """
-      SELECT array_remove(ARRAY[CASE WHEN fallback_rows_estimated THEN 'fallback' END, CASE WHEN parked_events_estimated THEN 'parked' END], NULL),
-        unfinished_check
-      FROM outbox_read_status() WHERE outbox_table = ?
+      SELECT (fields ->> 'pending_rows')::bigint, (fields ->> 'table_bytes')::bigint, parked_events_estimated
+      FROM outbox_read_status() AS status, to_jsonb(status) AS fields WHERE outbox_table = ?
       """;
 
   @Mixin private OutboxOption selected = new OutboxOption();
@@ -68,7 +60,7 @@ public final class StatusCommand extends Subcommand {
       names = "--max-delay",
       paramLabel = "DURATION",
       description =
-          "The longest delay that is fine. Default: 60s, or 3m with Debezium's own connector class.")
+          "The longest delay that is fine. Default: 60s.")
   private @Nullable String maxDelay;
 
   private final StatusReport report = new StatusReport();
@@ -79,7 +71,11 @@ public final class StatusCommand extends Subcommand {
     StoreAdmin store = context.store();
     try {
       report.addOutboxes(
-          selected.allBesideInbox(store), limit(), outbox -> List.of(), (outbox, found) -> found);
+          selected.allBesideInbox(store),
+          limit(),
+          outbox -> List.of(),
+          (outbox, status) -> new Backlog(status.waiting(), null, false),
+          (outbox, found) -> found);
     } catch (StoreAdminException failure) {
       if (failure.kind() == StoreAdminException.Kind.REFUSED) {
         warnOfCauses(context, store, failure);
@@ -124,6 +120,7 @@ public final class StatusCommand extends Subcommand {
     StatusReport.Causes standbys =
         (outbox, found) ->
             new StandbySlots(database, Registry.get(database, outbox)).explain(found);
+    StatusReport.Backlogs backlogs = (outbox, status) -> backlog(database, outbox);
     List<String> homes = selected.isGiven() ? List.of() : database.schemasWith("outbox_registry");
     MonitorView monitor =
         selected.isGiven() ? poll(context, List.of()) : pollForOneTable(context, connectors);
@@ -147,7 +144,8 @@ public final class StatusCommand extends Subcommand {
       report.addOutboxes(
           selected.allBesideInbox(store),
           limit,
-          outbox -> inspect(context, outbox, connectors),
+          outbox -> connectorsOf(database, outbox, connectors),
+          backlogs,
           standbys);
     }
     for (String home : homes.size() < 2 ? List.<String>of() : homes) {
@@ -155,7 +153,11 @@ public final class StatusCommand extends Subcommand {
         database.prefer(home);
         report.schema = home;
         report.addOutboxes(
-            selected.all(store), limit, outbox -> inspect(context, outbox, connectors), standbys);
+            selected.all(store),
+            limit,
+            outbox -> connectorsOf(database, outbox, connectors),
+            backlogs,
+            standbys);
       } else {
         context
             .output()
@@ -208,32 +210,24 @@ public final class StatusCommand extends Subcommand {
     return maxDelay == null ? null : Times.duration("--max-delay", maxDelay);
   }
 
-  /**
-   * Adds two facts about an outbox to the report: since when its writers have been storing safety
-   * copies, and which parts of its status are inexact because of a backlog. Returns the outbox's
-   * connectors, each with its state.
-   */
-  private List<String> inspect(Context context, String table, ConnectorStates connectors)
-      throws SQLException {
-    Outbox outbox = Registry.get(context.database(), table);
-    isEmbeddedOnly &= outbox.hasEmbeddedRelay(context.database());
-    if (context.database().holds(MAY_SEE_COPIES)) {
-      for (OffsetDateTime since :
-          context
-              .database()
-              .query(COPIES_SINCE, row -> row.getObject(1, OffsetDateTime.class), table)) {
-        report.addCopies(table, since.toInstant());
-      }
-    }
-    context
-        .database()
+  /** Returns the outbox's connectors, each with its state. */
+  private List<String> connectorsOf(
+      PostgresDatabase database, String table, ConnectorStates connectors) throws SQLException {
+    Outbox outbox = Registry.get(database, table);
+    isEmbeddedOnly &= outbox.hasEmbeddedRelay(database);
+    return connectors.of(outbox);
+  }
+
+  private static Backlog backlog(PostgresDatabase database, String table) throws SQLException {
+    return database
         .query(
             BACKLOG,
             row ->
-                new StatusReport.BacklogRow(
-                    table, List.of((String[]) row.getArray(1).getArray()), row.getString(2)),
+                new Backlog(
+                    row.getObject(1, Long.class), row.getObject(2, Long.class), row.getBoolean(3)),
             table)
-        .forEach(report::addBacklog);
-    return connectors.of(outbox);
+        .stream()
+        .findFirst()
+        .orElse(new Backlog(null, null, false));
   }
 }

@@ -29,6 +29,9 @@ final class StatusReport {
   private static final String DELAYED = FindingKind.OLDEST_UNPUBLISHED_TOO_OLD.rule();
   private static final String ONE_TABLE = "one_table";
 
+  /** The number of pending rows up to which PostgreSQL's {@code outbox_status} counts exactly. */
+  private static final long EXACT_PENDING_ROWS = 100_000;
+
   /**
    * The database schema that the findings being added are about. A database can have Outbox Connect
    * installed in several schemas, so a suggested command may have to name the schema. Each finding
@@ -42,7 +45,6 @@ final class StatusReport {
   private final List<Finding> reported = new ArrayList<>();
   private final List<Finding> advice = new ArrayList<>();
   private final List<OutboxRow> outboxes = new ArrayList<>();
-  private final List<CopiesRow> copies = new ArrayList<>();
   private final List<BacklogRow> backlogs = new ArrayList<>();
   private final List<ConsumerRow> consumers = new ArrayList<>();
 
@@ -55,7 +57,8 @@ final class StatusReport {
       List<String> connectors,
       List<String> instances,
       @Nullable Duration delay,
-      @Nullable Long fallback,
+      @Nullable Long pending,
+      @Nullable Long tableBytes,
       long parked,
       long quarantined,
       @Nullable String problemCode) {}
@@ -63,30 +66,32 @@ final class StatusReport {
   record ConsumerRow(String consumer, long deadLetters, Instant oldest, boolean estimated) {}
 
   /**
-   * An outbox whose writers are storing safety copies. A safety copy stores an event in a table, so
-   * that the event survives the loss of the slot. This row of the report is only information, and
-   * does not count as a finding. Copies can mean that the relay is behind, but the relay's delay is
-   * already reported as a separate finding.
+   * The rows that wait in an outbox. A number is null if the store or its schema does not report
+   * it.
+   *
+   * @param tableBytes the size of the table, with its indexes and partitions
    */
-  record CopiesRow(String outbox, Instant safetyCopiesSince) {}
-
-  void addCopies(String outbox, Instant since) {
-    copies.add(new CopiesRow(outbox, since));
-  }
+  record Backlog(@Nullable Long pending, @Nullable Long tableBytes, boolean isParkedEstimated) {}
 
   /**
    * The parts of an outbox's status that are not exact because of a large backlog. Such a row is
    * only information, and does not count as a finding.
    *
    * @param estimated the columns of {@link OutboxRow} that are estimates
-   * @param unfinishedCheck a problem code, such as {@code rows_missed}. The backlog has kept the
-   *     check for that problem from finishing, so it is unknown whether the outbox has the problem
    */
-  record BacklogRow(String outbox, List<String> estimated, @Nullable String unfinishedCheck) {}
+  record BacklogRow(String outbox, List<String> estimated) {}
 
-  void addBacklog(BacklogRow backlog) {
-    if (!backlog.estimated.isEmpty() || backlog.unfinishedCheck != null) {
-      backlogs.add(backlog);
+  private void addEstimates(String outbox, Backlog backlog) {
+    List<String> estimated = new ArrayList<>();
+    Long pending = backlog.pending();
+    if (backlog.tableBytes() != null && pending != null && pending > EXACT_PENDING_ROWS) {
+      estimated.add("pending");
+    }
+    if (backlog.isParkedEstimated()) {
+      estimated.add("parked");
+    }
+    if (!estimated.isEmpty()) {
+      backlogs.add(new BacklogRow(outbox, estimated));
     }
   }
 
@@ -124,6 +129,11 @@ final class StatusReport {
     List<String> of(String outbox) throws SQLException;
   }
 
+  /** Finds the backlog of an outbox. */
+  interface Backlogs {
+    Backlog of(String outbox, OutboxAdmin.Status status) throws SQLException;
+  }
+
   /**
    * Extends the findings of an outbox with causes that are specific to one kind of store, such as a
    * PostgreSQL standby that holds back the slot.
@@ -133,7 +143,11 @@ final class StatusReport {
   }
 
   void addOutboxes(
-      List<OutboxAdmin> all, @Nullable Duration maxDelay, Connectors connectors, Causes causes)
+      List<OutboxAdmin> all,
+      @Nullable Duration maxDelay,
+      Connectors connectors,
+      Backlogs sizes,
+      Causes causes)
       throws SQLException {
     List<OutboxAdmin.Status> states = all.stream().map(OutboxAdmin::status).toList();
     for (int i = 0; i < all.size(); i++) {
@@ -145,6 +159,8 @@ final class StatusReport {
       // always create the table named "outbox", even where only other outboxes are used.
       boolean isSpare =
           !relay.isSetUp() && states.stream().anyMatch(other -> other.relay().isSetUp());
+      Backlog backlog = sizes.of(name, status);
+      addEstimates(name, backlog);
       outboxes.add(
           new OutboxRow(
               name,
@@ -152,7 +168,8 @@ final class StatusReport {
               isSpare ? List.of() : connectors.of(name),
               status.instances().stream().map(Object::toString).toList(),
               relay.reportsProgress() ? status.delay().truncatedTo(ChronoUnit.MILLIS) : null,
-              relay.fallbackRows(),
+              backlog.pending(),
+              backlog.tableBytes(),
               status.parked(),
               relay.quarantined(),
               relay.problemCode()));
@@ -196,7 +213,8 @@ final class StatusReport {
    * @param stayed the number of rows that stayed in its table; null if they cannot be counted
    */
   void addOneTable(String name, List<String> connectors, @Nullable Long stayed) {
-    outboxes.add(new OutboxRow(name, ONE_TABLE, connectors, List.of(), null, stayed, 0, 0, null));
+    outboxes.add(
+        new OutboxRow(name, ONE_TABLE, connectors, List.of(), null, stayed, null, 0, 0, null));
   }
 
   /**
@@ -241,7 +259,6 @@ final class StatusReport {
     List<String> lines =
         findings.stream().map(note -> output.advice(note.text(), note.schema())).toList();
     output.table("outboxes", outboxes);
-    output.table("safety_copies", copies);
     output.table("backlogs", backlogs);
     output.table("consumers", consumers);
     output.field("findings", lines);

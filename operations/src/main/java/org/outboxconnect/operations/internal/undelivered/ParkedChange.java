@@ -19,7 +19,6 @@ import org.outboxconnect.storeadmin.internal.OutboxAdmin;
 import org.outboxconnect.storeadmin.internal.ParkedEvents;
 import org.outboxconnect.storeadmin.internal.PendingEvents;
 import org.outboxconnect.storeadmin.internal.PendingEvents.Pending;
-import org.outboxconnect.storeadmin.internal.PendingEvents.State;
 import picocli.CommandLine.Mixin;
 
 /**
@@ -138,11 +137,6 @@ abstract class ParkedChange extends Subcommand {
           Pending blocker = blockers.next(event);
           if (!named.contains(event.id())) {
             return;
-          } else if (event.state() == State.SPILLED) {
-            blocked(
-                plan,
-                event,
-                "the relay has not read it since it was spilled. [Hint: start the connector]");
           } else if (changesAggregates() && event.topic() == null && blocker != null) {
             blocked(
                 plan,

@@ -27,7 +27,6 @@ class RenderTest {
     "outbox-cdc, --relay=cdc",
     "outbox-cdc-exactly-once, --preset=exactly-once",
     "outbox-cdc-sharded, --shards=2 --shard=0",
-    "outbox-debezium, --preset=debezium",
     "outbox-polling-no-overrides, --relay=polling --preset=no-overrides"
   })
   void should_equal_the_preset(String preset, String arguments) throws IOException {
@@ -62,7 +61,7 @@ class RenderTest {
     List<JsonNode> shards =
         yaml(
             render(
-                    "--format=strimzi --name=Sales --shards=2 --preset=debezium --platform=rds --topic-pattern=shop.${aggregate_type}")
+                    "--format=strimzi --name=Sales --shards=2 --platform=rds --topic-pattern=shop.${aggregate_type}")
                 .exits(0)
                 .out());
 
@@ -73,7 +72,6 @@ class RenderTest {
         .contains(
             "\"slot.name\":\"sales_2_1\"",
             "\"publication.name\":\"sales_2_1\"",
-            "outbox_beat('sales_2_1')",
             "topic.pattern\":\"shop.${aggregate_type}\"",
             "topic.replacement\":\"shop.${routedByValue}\"",
             "sslmode\":\"require\"");
