@@ -7,6 +7,7 @@ name: outbox-connect-relay
 
 services:
   connect: !reset null
+  spill: !reset null
 
   install:
     command: [outboxctl, install, --yes, --relay, polling, --writer, orders, --db-user, outbox_connector]

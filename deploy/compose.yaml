@@ -86,6 +86,19 @@ services:
     depends_on:
       connect: {condition: service_healthy}
 
+  # Checks the slot every minute, and drops it if it is stalled and retains too much WAL. The events stay in the
+  # outbox table, and the connector creates the slot again.
+  spill:
+    <<: *restricted
+    build: {<<: *build, target: tools}
+    command: [sh, -c, "trap 'exit 0' TERM; while :; do outboxctl spill --above auto --yes; sleep 60 & wait; done"]
+    environment:
+      OUTBOXCTL_URL: postgres://outbox_connector@postgres/outbox
+      PGPASSWORD: *connector-password
+    healthcheck: {disable: true}
+    depends_on:
+      install: {condition: service_completed_successfully}
+
   monitor:
     <<: *restricted
     build: {<<: *build, target: tools}

@@ -172,7 +172,7 @@ same_connector() {
 
 # A spill that has logged in refuses the slot, because no connector has read it.
 reaches_slot() {
-  if "$@" >"$work/spill.log" 2>&1; then fail 'the slot was spilled'; fi
+  if "$@" >"$work/spill.log" 2>&1; then fail 'the slot was dropped'; fi
   quietly grep OutboxCdcSource "$work/spill.log"
 }
 
@@ -238,7 +238,7 @@ jq -n --arg name "$DATABASE" --arg writer "$WRITER" --argjson port "$pg_port" '{
 jq -n --arg schema "$SCHEMA" '{outbox: {relay: "polling", schema: $schema},
   connector: {preset: "no-overrides", topicPattern: "billing.${aggregate_type}", tasksMax: 2}}' >"$work/polling.json"
 jq -n '{serviceMonitor: {enabled: true, labels: {release: "true"}}, prometheusRule: {enabled: true},
-  connector: {preset: "wal-message", topicPattern: "shop.${aggregate_type}",
+  connector: {preset: "high-throughput", topicPattern: "shop.${aggregate_type}",
     config: {"producer.override.max.request.size": 2000000, "errors.log.enable": false, "producer.override.batch.size": ""}}
   }' >"$work/optional.json"
 
@@ -301,7 +301,7 @@ sql "SELECT outbox_write('order', '1', 'OrderPlaced', '{}')" >/dev/null
 slot=$(sql 'SELECT slot_name, confirmed_flush_lsn FROM pg_replication_slots')
 deployed shop-orders -f "$work/optional.json"
 deployed billing -f "$work/polling.json" --set serviceMonitor.enabled=true
-same_connector shop-orders --preset wal-message --topic-pattern 'shop.${aggregate_type}' \
+same_connector shop-orders --preset high-throughput --topic-pattern 'shop.${aggregate_type}' \
   --set producer.override.max.request.size=2000000 --set errors.log.enable=false --set producer.override.batch.size=
 equal 'open ports' '[8083]' "$(field networkpolicy/billing-connect-rest '[.spec.ingress[].ports[].port]')"
 kubectl get kafkaconnectors -o yaml >"$work/connectors.yaml"
@@ -440,6 +440,6 @@ quietly sql "SET ROLE orders; SELECT outbox_write('order', 'before-promotion', '
 quietly as_postgres pg_ctl -D data stop
 quietly as_postgres pg_ctl -D standby promote
 equal 'events in the slot after a promotion' 1 "$(pg_port=$standby_port sql "SELECT count(*)
-  FROM pg_logical_slot_peek_binary_changes('orders', NULL, NULL, 'proto_version', '1', 'publication_names', 'orders', 'messages', 'true')
+  FROM pg_logical_slot_peek_binary_changes('orders', NULL, NULL, 'proto_version', '1', 'publication_names', 'orders')
   WHERE position('before-promotion' IN data) > 0" shop)"
 step 'The chart passed.'

@@ -40,6 +40,7 @@ await() {
 
 up() {
   compose up --wait --wait-timeout 600 install "${SERVERS[@]}"
+  compose up --detach --no-deps spill
   local service container users
   for service in "${SERVERS[@]}"; do
     container=$(compose ps -q "$service")
@@ -62,6 +63,10 @@ all_shipped_once() {
 
 last_is_waiting() { holds "$ORDERS/shipments?orderId=${orders[-1]}" 'length == 0' || fail 'shipped without the relay'; }
 
+has_spill_checked() {
+  [ "$(compose exec -T postgres psql -XAt -U postgres outbox -c 'SELECT spill_checked_at IS NOT NULL FROM outbox_slots')" = t ]
+}
+
 trap clean_up EXIT
 compose build
 up 'first up'
@@ -70,6 +75,7 @@ place_order
 await 'an order is shipped' all_shipped_once
 await 'the monitor sees the connector and has no findings' \
   holds $MONITOR/api/v1/slots '(.connectors | length) == 1 and .findings == []'
+await 'spill has checked the slot' has_spill_checked
 await 'Prometheus scrapes the monitor' holds $PROMETHEUS/targets '[.data.activeTargets[].health] == ["up"]'
 files=(deploy/prometheus/*.rules.yml)
 await 'Prometheus evaluates every rule file' holds $PROMETHEUS/rules \

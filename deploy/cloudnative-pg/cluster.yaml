@@ -50,5 +50,5 @@ spec:
       wal_level: logical
       hot_standby_feedback: "on"
       sync_replication_slots: "on"
-      # Keep it below the free space of the volume. The chart spills at a quarter of it.
+      # Keep it below the free space of the volume. The chart drops a stalled slot at a quarter of it.
       max_slot_wal_keep_size: 20GB

@@ -54,8 +54,7 @@ install:
   # Existing roles that may write events.
   writers: []
   # Further options, such as --inbox or --platform=neon. Do not pass --connect: Strimzi deletes connectors that
-  # have no KafkaConnector resource. Under CDC, add --copy-after=0s, so that every event survives a lost slot.
-  # That doubles an event's WAL.
+  # have no KafkaConnector resource.
   extraArgs: []
   # Creating a slot waits for open transactions. Keep this below Helm's --timeout, which defaults to 5 minutes.
   activeDeadlineSeconds: 280
@@ -77,7 +76,7 @@ connector:
   passwordReference: ""
   # The role logs in without a password, and the three values above are not used.
   passwordless: false
-  # low-latency, high-throughput, exactly-once, wal-message, direct or no-overrides. Polling has only no-overrides.
+  # low-latency, high-throughput, exactly-once, direct or no-overrides. Polling has only no-overrides.
   preset: ""
   # The topic names. Default: ${aggregate_type}.events.
   topicPattern: ""
@@ -124,8 +123,8 @@ cleanup:
     requests: {cpu: 100m, memory: 256Mi}
     limits: {memory: 512Mi}
 
-# CDC only. The CronJob that runs "outboxctl spill", which moves the events of a stalled slot into a table and
-# releases its WAL. See docs/operations/spilling.md.
+# CDC only. The CronJob that runs "outboxctl spill", which drops a stalled slot to release its WAL. The events stay
+# in the outbox table, and the connector creates the slot again. See docs/operations/spilling.md.
 spill:
   enabled: true
   # How much WAL the slot may retain, such as 10GB. auto is a quarter of max_slot_wal_keep_size. If that is
@@ -139,8 +138,8 @@ spill:
   user: ""
   # Further options, such as --wait=30s.
   extraArgs: []
-  # A run that hangs would otherwise block all later runs. The next run continues where a killed one stopped.
-  activeDeadlineSeconds: 1800
+  # A run that hangs would otherwise block all later runs.
+  activeDeadlineSeconds: 600
   resources:
     requests: {cpu: 100m, memory: 256Mi}
     limits: {memory: 512Mi}

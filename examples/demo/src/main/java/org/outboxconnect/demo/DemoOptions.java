@@ -47,7 +47,7 @@ final class DemoOptions {
    */
   static final int FEWEST_EVENTS_WITH_KILL = 2 * EARLY_EVENTS;
 
-  private static final List<String> MODES = List.of("transient", "retained", "wal-message");
+  private static final List<String> MODES = List.of("transient", "retained");
   private static final String POSTGRESQL = "postgresql";
   private static final List<String> STORES =
       List.of(POSTGRESQL, "mysql", "mariadb", "h2", "sqlite", "mongodb", "dynamodb", "firestore");
@@ -71,8 +71,7 @@ final class DemoOptions {
       names = "--mode",
       paramLabel = "MODE",
       description =
-          "How events are written: transient (the default), retained (required for polling) or"
-              + " wal-message.")
+          "How events are written: transient (the default) or retained (required for polling).")
   private @Nullable String modeOption;
 
   @Option(
@@ -92,7 +91,7 @@ final class DemoOptions {
   @Option(
       names = "--one-table",
       description =
-          "Run the one-table setup instead of the full installation: one outbox table, one inbox table and a connector that runs Debezium. Needs PostgreSQL, cdc, and the mode transient or retained.")
+          "Run the one-table setup instead of the full installation: one outbox table, one inbox table and a connector that runs Debezium. Needs PostgreSQL and cdc.")
   private boolean oneTable;
 
   @Option(names = "--no-kill", description = "Do not kill the worker.")
@@ -245,11 +244,6 @@ final class DemoOptions {
           spec,
           "--one-table reads a replication slot, so it cannot use --relay %s. [Hint: omit --relay or --one-table]"
               .formatted(relayName()));
-    }
-    if (mode() == OutboxMode.WAL_MESSAGE) {
-      throw usage(
-          spec,
-          "--one-table relays only rows, and --mode wal-message writes none. [Hint: --mode transient or retained]");
     }
   }
 

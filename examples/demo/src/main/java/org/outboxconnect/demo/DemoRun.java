@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.Map;
 import org.HdrHistogram.Histogram;
 import org.apache.kafka.common.TopicPartition;
-import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.stack.EmbeddedStack;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -71,8 +70,7 @@ final class DemoRun {
   private Shop createDatabase(PostgresServer server) throws IOException, SQLException {
     return options.oneTable()
         ? OneTableDatabase.create(server, DemoStack.PASSWORD)
-        : FullInstallationDatabase.create(
-            server, DemoStack.PASSWORD, options.relay(), options.mode());
+        : FullInstallationDatabase.create(server, DemoStack.PASSWORD, options.relay());
   }
 
   private Result runKeepingLogsOnFailure(EmbeddedStack stack, Shop database) {
@@ -112,10 +110,6 @@ final class DemoRun {
       measureLatency(writer);
       awaitTheRelay(database);
       drain(relay, consumer, topic);
-      if (options.mode() == OutboxMode.WAL_MESSAGE && database.insertedRows() > 0) {
-        throw new DemoException(
-            "outbox_emit wrote rows, so this run did not test logical decoding messages.");
-      }
       return count(database, consumer.deliveries(), outage);
     }
   }
@@ -186,7 +180,7 @@ final class DemoRun {
     deadline.await(
         "the relay to send the rest",
         LOOK,
-        () -> isAllApplied(database) || database.relayConfirmed(end));
+        () -> (isAllApplied(database) && database.isSettled()) || database.relayConfirmed(end));
   }
 
   private boolean isNothingLeft(Shop database) {

@@ -72,10 +72,7 @@ final class DemoStack {
 
   /** The JSON file that users POST. */
   static Path connector(DemoOptions options) {
-    String preset =
-        options.oneTable()
-            ? "outbox-one-table.json"
-            : options.relay().connectorFile(options.mode());
+    String preset = options.oneTable() ? "outbox-one-table.json" : options.relay().connectorFile();
     return file("connector-configs/" + preset);
   }
 

@@ -4,7 +4,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import org.outboxconnect.client.Inbox;
-import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PostgresServer;
 
@@ -27,8 +26,7 @@ final class FullInstallationDatabase extends PostgresDemoDatabase {
    *
    * @param password of every role
    */
-  static DemoDatabase create(
-      PostgresServer server, String password, RelayKind relay, OutboxMode mode)
+  static DemoDatabase create(PostgresServer server, String password, RelayKind relay)
       throws SQLException {
     FullInstallationDatabase database = new FullInstallationDatabase(server, password, relay);
     database.createDatabase();
@@ -39,10 +37,6 @@ final class FullInstallationDatabase extends PostgresDemoDatabase {
     }
     try (Connection superuser = database.connectAsSuperuser()) {
       relay.admin().apply(superuser);
-      if (mode == OutboxMode.WAL_MESSAGE) {
-        // The connector declares this too, but the first events are written before it exists.
-        execute(superuser, "SELECT outbox_connect.outbox_set_relay('unknown', messages => true)");
-      }
       database.createLogin(superuser, SERVICE, "IN ROLE outbox_writer");
       database.createLogin(superuser, CONSUMER, "");
       database.createLogin(superuser, CONNECTOR, relay.attributes());
@@ -59,6 +53,11 @@ final class FullInstallationDatabase extends PostgresDemoDatabase {
   @Override
   String outboxTable() {
     return "outbox_connect.outbox";
+  }
+
+  @Override
+  boolean isSettled() {
+    return query("SELECT count(*) FROM outbox_connect.outbox WHERE published_at IS NULL") == 0;
   }
 
   @Override

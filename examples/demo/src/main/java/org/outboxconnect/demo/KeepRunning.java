@@ -102,11 +102,7 @@ final class KeepRunning {
   }
 
   private static String writeFunction(OutboxMode mode) {
-    return switch (mode) {
-      case TRANSIENT -> "outbox_write";
-      case RETAINED -> "outbox_append";
-      case WAL_MESSAGE -> "outbox_emit";
-    };
+    return mode == OutboxMode.RETAINED ? "outbox_append" : "outbox_write";
   }
 
   private static String shellWord(String word) {

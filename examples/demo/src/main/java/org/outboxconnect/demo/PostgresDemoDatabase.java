@@ -97,11 +97,6 @@ abstract class PostgresDemoDatabase extends DemoDatabase {
     return query(relay.isConnected()) > 0;
   }
 
-  @Override
-  long insertedRows() {
-    return query("SELECT pg_stat_get_tuples_inserted('%s'::regclass)".formatted(outboxTable()));
-  }
-
   void createLogin(Connection superuser, String role, String attributes) throws SQLException {
     execute(
         superuser, "CREATE ROLE %s LOGIN PASSWORD '%s' %s".formatted(role, password, attributes));

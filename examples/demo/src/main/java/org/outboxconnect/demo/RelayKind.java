@@ -1,6 +1,5 @@
 package org.outboxconnect.demo;
 
-import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.schema.SchemaScripts;
 
 /** What carries events to Kafka: its connector, and what it needs and shows in the database. */
@@ -44,8 +43,8 @@ enum RelayKind {
   }
 
   /** The packaged file, below connector-configs. */
-  String connectorFile(OutboxMode mode) {
-    return mode == OutboxMode.WAL_MESSAGE ? "outbox-cdc-wal-message.json" : connectorFile;
+  String connectorFile() {
+    return connectorFile;
   }
 
   /** What a DBA runs for it. */

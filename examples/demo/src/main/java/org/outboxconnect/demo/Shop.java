@@ -52,9 +52,9 @@ abstract class Shop {
   /** Whether the relay has a session. */
   abstract boolean relayConnected();
 
-  /** Includes transient rows. PostgreSQL reports them with a short delay. */
-  long insertedRows() {
-    return outboxRows();
+  /** False while the relay still has to delete or mark rows that the verdict counts. */
+  boolean isSettled() {
+    return true;
   }
 
   /** The relay's user and password; empty if it has none. */

@@ -33,12 +33,12 @@ class DemoIT {
   }
 
   @Test
-  void should_deliver_wal_messages_on_the_oldest_worker() throws Exception {
-    RunDemo run = assertGoodRun(0, "--mode", "wal-message", "--connect-version", "3.7");
+  void should_deliver_when_the_oldest_worker_is_killed() throws Exception {
+    RunDemo run = assertGoodRun(0, "--connect-version", "3.7");
 
     // No worker restarts within a second: a smaller figure would come from the killed one.
     assertThat(run.count("outage_ms")).isGreaterThan(1000);
-    assertThat(run.err()).contains("outbox_emit(");
+    assertThat(run.err()).contains("outbox_write(");
   }
 
   @Test

@@ -21,14 +21,12 @@ class DemoOptionsTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "--relay polling --mode wal-message | --relay polling reads rows, and --mode wal-message does not keep them",
-        "--mode Transient    | --mode Transient is unknown; valid values: transient, retained, wal-message",
+        "--mode Transient    | --mode Transient is unknown; valid values: transient, retained",
         "--relay polling --mode transient | --relay polling reads rows, and --mode transient does not keep them",
         "--relay pigeon      | --relay pigeon is unknown; valid values: cdc, polling, embedded",
         "--one-table --store mysql | --one-table needs PostgreSQL, found --store mysql",
         "--one-table --relay polling | so it cannot use --relay polling",
         "--one-table --relay embedded | so it cannot use --relay embedded",
-        "--one-table --mode wal-message | --one-table relays only rows",
         "--events 0          | --events must be at least 1, found 0",
         "--events many       | Invalid value for option '--events'",
         "--rate 0            | --rate must be at least 1, found 0",
