@@ -130,14 +130,6 @@ public final class CleanupCommand extends Subcommand {
 
   private static void addOutbox(Round round, OutboxAdmin outbox, Duration retention) {
     String table = outbox.name();
-    // The CDC connector marks rows itself, except on a schema that has not been upgraded yet.
-    if (outbox.needsMarking()) {
-      round.add(
-          table,
-          "marked",
-          "Mark the delivered rows of %s as published".formatted(table),
-          outbox::markPublished);
-    }
     round.add(
         table,
         "deleted",

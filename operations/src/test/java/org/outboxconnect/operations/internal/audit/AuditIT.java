@@ -9,7 +9,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -25,7 +24,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
-import org.outboxconnect.stack.process.Wait;
 
 /** Most tests write the records themselves, to stage what a healthy relay would never send. */
 @Tag("extended")
@@ -132,19 +130,23 @@ class AuditIT {
   }
 
   @Test
-  void should_miss_an_unmarked_row_only_once_the_slot_has_confirmed_it() throws Exception {
+  void should_miss_only_a_row_that_was_marked_as_delivered() throws Exception {
     row(1, "a", "NULL");
     row(2, "b", "NULL");
     shop.run(
         "INSERT INTO outbox_parked (event_id, aggregate_type, aggregate_id, reason, state)"
             + " VALUES ('%s', 'x', 'b', 'size', 'parked')".formatted(id(2)));
 
-    assertThat(totals(audit("--wait", "0s").exits(0)))
-        .isEqualTo(Map.of("in_flight", 1, "parked", 1));
-    assertThat(shop.ctl().withoutConnect().run("audit", "--wait", "0s").exits(0).text())
-        .contains("a longer --wait", "No findings in what was checked");
+    assertThat(totals(audit().exits(0))).isEqualTo(Map.of("in_flight", 1, "parked", 1));
+    assertThat(shop.ctl().withoutConnect().run("audit").exits(0).text())
+        .contains("repeat the audit", "No findings in what was checked");
 
-    shop.run("SELECT pg_replication_slot_advance('outbox', pg_current_wal_flush_lsn())");
+    shop.ctl().run("parked", "discard", id(2), "--yes").exits(0);
+    assertThat(shop.ctl().withoutConnect().run("audit").exits(0).text())
+        .contains("discarded")
+        .doesNotContain("outboxctl replay");
+
+    shop.run("UPDATE outbox SET published_at = now() WHERE position = 1");
     shop.start(
         shop.connector("outbox-cdc.json")
             .with("transforms.guard.on.violation", "quarantine")
@@ -156,35 +158,24 @@ class AuditIT {
     shop.run(
         "SELECT outbox_append('%s', 'd', 'Large', to_jsonb(repeat('x', 5000)))"
             .formatted(shop.name()));
+    shop.await("SELECT bool_and(published_at IS NOT NULL) FROM outbox");
 
     assertThat(totals(shop.ctl().run("audit", "-o", "json").exits(1)))
-        .isEqualTo(Map.of("missing", 1, "parked", 1, "quarantined", 1));
+        .isEqualTo(Map.of("missing", 1, "discarded", 1, "quarantined", 1));
   }
 
   @Test
-  void should_not_miss_a_spilled_event_that_the_slot_has_passed() throws Exception {
+  void should_not_advise_replaying_an_event_that_cdc_parked_and_an_operator_discarded()
+      throws Exception {
+    shop.start(shop.connector("outbox-cdc.json").with("transforms.guard.aggregate.types", "other"));
     row(1, "a", "NULL");
-    row(2, "b", "NULL");
-    shop.run(
-        """
-        INSERT INTO outbox_held (slot_name, place, outbox_table, event_id, lsn, committed_at, topic, state, attempts, column_names, column_types, column_texts, bytes)
-        VALUES ('outbox', -1, 'outbox', '%s', '0/1', now(), '', 'spilled', 0, '{}', '{}', '{}', 0)
-        """
-            .formatted(id(2)));
+    row(2, "a", "NULL");
+    shop.await("SELECT count(*) = 2 FROM outbox_held");
+    assertThat(totals(audit().exits(0))).isEqualTo(Map.of("parked", 1, "in_flight", 1));
 
-    CompletableFuture<Ctl.Result> audit =
-        CompletableFuture.supplyAsync(() -> audit("--wait", "5m"));
-    Wait.require(
-        "the audit",
-        Installation.DEADLINE,
-        () -> {
-          shop.run(
-              "SELECT pg_logical_emit_message(true, 'flush', '')",
-              "SELECT pg_replication_slot_advance('outbox', pg_current_wal_flush_lsn())");
-          return audit.isDone();
-        });
+    shop.ctl().run("parked", "discard", id(1), "--yes").exits(0);
 
-    assertThat(totals(audit.get().exits(1))).isEqualTo(Map.of("missing", 1, "in_flight", 1));
+    assertThat(totals(audit().exits(0))).containsEntry("discarded", 1);
   }
 
   private Ctl.Result audit(String... options) {

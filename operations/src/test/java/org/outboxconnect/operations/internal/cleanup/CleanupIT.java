@@ -73,14 +73,14 @@ class CleanupIT {
       Wait.require(
           "the first round",
           Installation.DEADLINE,
-          () -> Files.readString(log).contains("Step 2 of 2"));
-      db.run("ALTER FUNCTION outbox_mark_published RENAME TO hidden");
+          () -> Files.readString(log).contains("Step 1 of 1"));
+      db.run("ALTER FUNCTION outbox_cleanup RENAME TO hidden");
       Wait.require(
           "a failed round",
           Installation.DEADLINE,
           () -> Files.readString(log).contains("does not exist"));
       db.run(
-          "ALTER FUNCTION hidden RENAME TO outbox_mark_published",
+          "ALTER FUNCTION hidden RENAME TO outbox_cleanup",
           "SELECT outbox_create_partitioned('public', 'daily', days_ahead => 1, slot_name => 'daily', publication_name => 'daily')");
       db.append(1, 5, 1);
 

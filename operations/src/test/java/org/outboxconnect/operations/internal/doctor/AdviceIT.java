@@ -14,7 +14,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
 import org.outboxconnect.operations.internal.Operator;
-import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.SchemaScripts;
 
 /** The commands that doctor recommends lead to a healthy outbox. */
@@ -25,34 +24,37 @@ class AdviceIT {
 
   @RegisterExtension final Installation shop = new Installation();
 
-  @ParameterizedTest(name = "released schema: {0}")
-  @ValueSource(booleans = {true, false})
-  void should_resume_a_retired_slot(boolean isReleased) throws Exception {
-    install(isReleased ? RELEASED : SchemaScripts.OUTBOX.scripts().size(), "outbox");
-    write(1);
-    shop.run(Sql.files("outbox", "recovery/retire_slot.sql").toArray(String[]::new));
+  @Test
+  void should_bring_back_a_slot_that_was_dropped_for_good() throws Exception {
+    shop.installSchema();
+    shop.run("SELECT outbox_set_relay('cdc')");
     Ctl ctl = shop.ctl().withoutConnect().withoutKafka();
-    if (isReleased) {
-      assertOnlyInstallWorks(ctl);
-      assertThat(ctl.run("install", "--yes").text()).contains("outboxctl recover");
-    }
-    assertThat(problemCode(ctl).asText()).isEqualTo("slot_retired");
+    ctl.run("drop-slot", "--yes").exits(0);
+    assertThat(problemCode(ctl).asText()).isEqualTo("slot_dropped");
 
-    assertThat(fix(ctl, "outbox-problem")).isEqualTo("run `outboxctl recover`");
-    assertThat(ctl.run("recover", "--yes").exits(1).err()).contains("--no-connector");
-    ctl.run("recover", "--yes", "--no-connector").exits(0);
+    assertThat(fix(ctl, "outbox-problem")).contains("`outboxctl recover`");
+    ctl.run("recover", "--yes").exits(0);
 
     assertThat(problemCode(ctl).isNull()).isTrue();
-    if (isReleased) {
-      for (SchemaScripts.Script script : SchemaScripts.INBOX.scripts().subList(0, 6)) {
-        shop.run(script.text());
-      }
-      assertThat(ctl.run("doctor", "--ignore", "slot-inactive").exits(0).err())
-          .contains("the inbox is outdated", "install --inbox-only");
-      assertThat(ctl.run("dead-letters", "list").exits(1).err())
-          .contains("is older than V10", "outboxctl install --inbox-only");
-      ctl.run("install", "--inbox-only", "--yes").exits(0);
+  }
+
+  @Test
+  void should_lead_from_a_released_schema_to_the_current_one() throws Exception {
+    install(RELEASED, "outbox");
+    write(1);
+    Ctl ctl = shop.ctl().withoutConnect().withoutKafka();
+    assertOnlyInstallWorks(ctl);
+    ctl.run("install", "--yes").exits(0);
+    assertThat(problemCode(ctl).isNull()).isTrue();
+
+    for (SchemaScripts.Script script : SchemaScripts.INBOX.scripts().subList(0, 6)) {
+      shop.run(script.text());
     }
+    assertThat(ctl.run("doctor", "--ignore", "slot-inactive").exits(0).err())
+        .contains("the inbox is outdated", "install --inbox-only");
+    assertThat(ctl.run("dead-letters", "list").exits(1).err())
+        .contains("is older than V10", "outboxctl install --inbox-only");
+    ctl.run("install", "--inbox-only", "--yes").exits(0);
     assertThat(ctl.run("doctor", "--ignore", "slot-inactive").exits(0).err())
         .doesNotContain("is outdated");
   }
@@ -72,7 +74,7 @@ class AdviceIT {
     shop.installSchema();
     shop.run(
         "CREATE ROLE %s NOINHERIT IN ROLE outbox_writer".formatted(shop.name()),
-        "UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'outbox_copies_pkey'::regclass");
+        "UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'outbox_discarded_pkey'::regclass");
     Ctl ctl = shop.ctl().withoutConnect().withoutKafka();
 
     String advice = ctl.run("doctor", "--ignore", "slot-inactive").exits(0).err();
@@ -82,8 +84,23 @@ class AdviceIT {
       }
     }
 
-    assertThat(advice).contains("outbox_copies_pkey is invalid", "without inheriting");
+    assertThat(advice).contains("outbox_discarded_pkey is invalid", "without inheriting");
     assertThat(ctl.run("doctor").err()).doesNotContain("is invalid", "without inheriting");
+  }
+
+  @Test
+  void should_name_the_constraints_that_a_pending_row_can_violate() throws Exception {
+    shop.installSchema();
+    Ctl ctl = shop.ctl().withoutConnect().withoutKafka();
+    shop.run("CREATE UNIQUE INDEX harmless ON outbox (aggregate_id, id)");
+    assertThat(ctl.run("doctor").err()).doesNotContain("can fail a write");
+
+    shop.run(
+        "CREATE UNIQUE INDEX once ON outbox (aggregate_id) INCLUDE (id)",
+        "CREATE TABLE notes (event uuid CONSTRAINT noted REFERENCES outbox)");
+
+    assertThat(ctl.run("doctor", "--ignore", "slot-inactive").exits(0).err())
+        .contains("can fail a write", "foreign key noted of notes, unique index once.");
   }
 
   @ParameterizedTest(name = "a function of the user's is in the way: {0}")
@@ -92,7 +109,7 @@ class AdviceIT {
     shop.installSchema();
     Ctl ctl = shop.ctl().withoutConnect().withoutKafka();
     assertThat(ctl.run("doctor").text()).doesNotContain("not regenerated");
-    shop.run("UPDATE outbox_registry SET relay = 'cdc'");
+    shop.run("UPDATE outbox_registry SET relay = 'polling'");
     if (isNameTaken) {
       shop.run("CREATE FUNCTION outbox_append(int) RETURNS int LANGUAGE sql AS 'SELECT 1'");
     }
@@ -116,7 +133,7 @@ class AdviceIT {
     shop.installSchema();
     shop.run(
         "ALTER TABLE outbox ADD CHECK ((headers ->> 'at')::timestamptz > '2024-01-01 00:00+00')",
-        "SELECT outbox_set_relay('cdc', messages => true) FROM set_config('TimeZone', 'Pacific/Chatham', true)");
+        "SELECT outbox_set_relay('cdc') FROM set_config('TimeZone', 'Pacific/Chatham', true)");
 
     assertThat(
             shop.texts(
@@ -130,32 +147,26 @@ class AdviceIT {
   void should_replace_a_publication_with_capitals_and_keep_the_events_in_its_slot()
       throws Exception {
     install(RELEASED, "OrderEvents");
-    Faults.debezium(
-            "slot.name",
-            "billing",
-            "heartbeat.action.query",
-            "SELECT outbox_beat('billing')",
-            "publication.name",
-            "OrderEvents")
-        .apply(shop);
     write(1);
     assertThat(shop.texts("SELECT id FROM outbox")).isEmpty();
-    Ctl ctl = shop.ctl().withoutKafka();
-    String advice = "`outboxctl recover --publication outbox_events`";
-    assertThat(ctl.run("install", "--yes").exits(2).err()).contains(advice);
-    assertThat(fix(ctl, "publication-name")).contains(advice);
+    Ctl ctl = shop.ctl().withoutConnect().withoutKafka();
+    assertThat(ctl.run("install", "--yes").text())
+        .contains("`outboxctl recover --publication outbox_events`");
     write(2);
     assertThat(ctl.run("recover", "--yes").exits(2).err()).contains("--publication");
     ctl.run("recover", "--yes", "--publication=Orders").exits(2);
 
-    assertThat(ctl.run("recover", "--yes", "--publication=outbox_events").exits(0).err())
-        .contains("may have lost");
+    ctl.run("recover", "--yes", "--publication=outbox_events").exits(0);
 
     write(3);
+    shop.start(
+        shop.connector("outbox-cdc.json")
+            .with("slot.name", "billing")
+            .with("publication.name", "outbox_events"));
     assertThat(shop.records(shop.topic(), 3))
         .extracting(ConsumerRecord::value)
         .containsExactly("1", "2", "3");
-    shop.run("SELECT outbox_clear_gap()");
+    shop.await("SELECT active FROM pg_replication_slots WHERE slot_name = 'billing'");
     ctl.run("doctor").exits(0);
   }
 

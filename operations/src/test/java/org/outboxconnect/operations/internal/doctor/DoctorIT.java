@@ -49,7 +49,7 @@ class DoctorIT {
     assertThat(shop.ctl().run("spill", "--above", "auto", "--yes").exits(0).text())
         .contains("not above 10 GB");
     assertThat(shop.ctl().run("doctor").exits(0).text()).isEqualToIgnoringNewLines(NO_FINDINGS);
-    shop.run("UPDATE outbox_spills SET checked_at = now() - interval '61 minutes'");
+    shop.run("UPDATE outbox_slots SET spill_checked_at = now() - interval '61 minutes'");
     assertThat(shop.ctl().run("doctor").exits(0).err()).contains("No spill has checked slot");
     assertThat(shop.ctl().run("doctor", "--ignore", "spill-schedule").exits(0).err()).isEmpty();
 
@@ -58,26 +58,36 @@ class DoctorIT {
             .formatted(shop.texts("SELECT pubname FROM pg_publication").get(0)));
 
     assertThat(shop.ctl().run("doctor").exits(1).out())
-        .contains(
-            "ERROR outbox-problem (public.outbox)",
-            "Impact: ",
-            "outboxctl recover",
-            "ERROR connector-invalid");
-    Wait.require(
-        "a failed task",
-        Installation.DEADLINE,
-        () ->
-            shop.rest()
-                .get("/connectors/" + shop.name() + "/status")
-                .toString()
-                .contains("FAILED"));
-    assertThat(shop.ctl().run("doctor").exits(1).out())
-        .contains("It has failed: Cannot relay the outbox")
+        .contains("WARNING outbox-problem (public.outbox)", "Impact: ", "outboxctl recover")
+        .doesNotContain("ERROR")
         .doesNotContain(shop.rest().config(shop.name()).get("database.password").asText());
+    shop.append(4, 4, 1);
+    assertThat(shop.records(shop.topic(), 4)).as("delivered from the table").hasSize(4);
 
-    assertThat(operator.finding("connector-failed")).isPresent();
     operator.follow("outbox-problem");
     assertThat(operator.finding("connector-failed|connector-invalid|slot-inactive")).isEmpty();
+  }
+
+  @Test
+  void should_be_silent_once_the_connector_has_replaced_a_lost_slot() throws Exception {
+    install("--set=heartbeat.interval.ms=500");
+    shop.rest().stop(shop.name());
+    String slot = " FROM pg_replication_slots WHERE database = current_database()";
+    shop.await("SELECT NOT active" + slot);
+    shop.run("SELECT pg_drop_replication_slot(slot_name)" + slot);
+    shop.run("SELECT outbox_write('%s', '1', 'Placed', '1')".formatted(shop.name()));
+    JsonNode status = shop.ctl().run("status", "-o", "json").exits(1).json().at("/outboxes/0");
+    assertThat(status.get("problem_code").asText()).isEqualTo("slot_missing");
+    assertThat(status.get("pending").asInt()).isEqualTo(1);
+    assertThat(status.get("table_bytes").asLong()).isPositive();
+
+    shop.rest().resume(shop.name());
+
+    assertThat(shop.records(shop.topic(), 1)).hasSize(1);
+    shop.await("SELECT active" + slot);
+    shop.await("SELECT problem IS NULL AND pending_rows = 0 FROM outbox_status");
+    shop.ctl().run("status").exits(0);
+    shop.ctl().run("doctor").exits(0);
   }
 
   @Test
@@ -151,7 +161,7 @@ class DoctorIT {
     JsonNode result = monitor.run("doctor", "-o", "json").exits(1).json();
     assertThat(result.findValuesAsText("rule")).containsExactly("slot-inactive", "no-connector");
     assertThat(result.get("unchecked").toString()).contains("outbox_owner", "--bootstrap-server");
-    assertThat(result.get("warnings").toString()).contains("cannot be spilled", "OutboxCdcSource");
+    assertThat(result.get("warnings").toString()).contains("would not drop slot", "OutboxCdcSource");
 
     Ctl wrongPassword = monitor.with("OUTBOXCTL_URL", shop.url(shop.name(), "wrong"));
     assertThat(wrongPassword.run("doctor").exits(3).out())

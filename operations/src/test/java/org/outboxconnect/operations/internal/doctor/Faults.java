@@ -5,15 +5,11 @@ import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.sql.Connection;
-import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.provider.Arguments;
-import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.operations.internal.Installation;
 import org.outboxconnect.operations.internal.cli.Json;
 import org.outboxconnect.operations.internal.server.ConnectClient;
-import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
@@ -22,7 +18,6 @@ import org.outboxconnect.stack.process.Wait;
 final class Faults {
 
   private static final String DROP_SLOT = "SELECT pg_drop_replication_slot('billing')";
-  private static final String MESSAGES = "SELECT outbox_set_relay('cdc', messages => true)";
   static final String OTHER_SLOT = "SELECT pg_create_logical_replication_slot('other', 'pgoutput')";
   private static final String WRITE = "SELECT outbox_write('order', '1', 'Placed', '{}')";
 
@@ -54,7 +49,6 @@ final class Faults {
             "heartbeat_unpublished",
             sql(CDC, "ALTER PUBLICATION billing DROP TABLE outbox_heartbeat")),
         problem("publication_missing", sql(CDC, "DROP PUBLICATION billing")),
-        problem("slot_in_repair", sql(CDC, "SELECT outbox_begin_repair('billing')")),
         problem(
             "slot_undecodable",
             sql(
@@ -79,12 +73,6 @@ final class Faults {
                       .execute(
                           "SELECT pg_create_logical_replication_slot('billing', 'pgoutput', true)");
                 })),
-        problem(
-            "rows_missed",
-            sql(
-                CDC,
-                "SELECT outbox_append('order', '1', 'Placed', '{}')",
-                "UPDATE outbox_marks SET baseline = 1")),
         problem(
             "adoption_unfinished",
             sql(ADOPTED, ADOPT, "UPDATE outbox_adoptions SET state = 'draining'")),
@@ -126,7 +114,7 @@ final class Faults {
             "truncated registry",
             "no-relay",
             "TRUNCATE",
-            sql("TRUNCATE outbox_registry, outbox_marks, outbox_slots")),
+            sql("TRUNCATE outbox_registry, outbox_baselines, outbox_slots")),
         fault(
             "replication login of another service",
             "access-replication",
@@ -152,14 +140,6 @@ final class Faults {
             "does not exist",
             sql(DROP_SLOT, "DROP PUBLICATION billing")),
         fault("slot_missing", "outbox-problem", "outboxctl recover", sql(DROP_SLOT)),
-        fault(
-            "publication recreated",
-            "fallback-rows|outbox-problem",
-            "outboxctl recover",
-            shop -> {
-              shop.run(
-                  "DROP PUBLICATION billing", WRITE, SchemaScripts.ADMIN.scripts().get(1).text());
-            }),
         fault(
             "publication_incomplete",
             "outbox-problem",
@@ -239,108 +219,25 @@ final class Faults {
             "grants-unrelated",
             "FROM pg_monitor",
             sql("GRANT ALL ON outbox TO pg_monitor")),
-        fault("one overload revoked", "emit-public", "bytea", sql(MESSAGES, revokeEmit("text"))),
-        fault(
-            "both overloads revoked",
-            "emit-denied",
-            "TO outbox_owner",
-            sql(MESSAGES, revokeEmit("text"), revokeEmit("bytea"))),
         fault(
             "standby without a failover slot",
             "failover-unsafe",
             "failover.md",
             sql("SELECT pg_create_physical_replication_slot('standby')")),
         fault(
-            "table without schema",
-            "table-without-schema",
-            "[outbox]",
-            debezium("table.exclude.list", "", "table.include.list", "outbox")),
+            "Debezium's class", "settles-no-rows", "outboxctl install", Faults::releasedDebezium),
         fault(
-            "inserts skipped",
-            "inserts-skipped",
-            "u,d,t",
-            debezium("skipped.operations", "c,u,d,t")),
-        fault(
-            "second outbox outside the filter",
-            "outbox-filtered",
-            "tenant.events",
-            shop -> {
-              shop.run(
-                  "CREATE SCHEMA tenant",
-                  "SELECT outbox_create('tenant', 'events', 'billing', 'billing')",
-                  "SET outbox.table_name = 'tenant.events'",
-                  SchemaScripts.ADMIN.scripts().get(0).text(),
-                  SchemaScripts.ADMIN.scripts().get(1).text());
-              debezium("table.exclude.list", "", "table.include.list", ".*\\.outbox").apply(shop);
-            }),
-        fault(
-            "other publication",
-            "publication-differs",
-            "publication.name=billing",
-            debezium("publication.name", "other")),
-        fault(
-            "messages that nothing reads",
-            "messages-unread",
-            "messages => false",
-            both(sql(MESSAGES), debezium())),
-        fault(
-            "Debezium's class on an outbox of OutboxCdcSource",
-            "relay-differs",
-            "outbox_set_relay",
-            both(sql("SELECT outbox_set_relay('cdc', false)"), debezium())),
-        fault(
-            "binary payloads and Debezium's class",
+            "binary payloads and a converter for text",
             "binary-not-carried",
-            "OutboxCdcSource",
-            both(sql("SELECT outbox_allow_binary()"), debezium())),
-        fault(
-            "role without REPLICATION",
-            "replication-denied",
-            "ALTER ROLE",
-            shop -> {
-              debezium().apply(shop);
-              shop.run("ALTER ROLE %s NOREPLICATION".formatted(Installation.RELAY_USER));
-            }),
-        fault(
-            "offset of another WAL history",
-            "offset-ahead",
-            "outboxctl recover",
+            "OutboxConverter",
             both(
-                debezium("topic.prefix", "restored"),
-                shop -> {
-                  Object offset =
-                      Map.of(
-                          "partition",
-                          Map.of("server", "restored"),
-                          "offset",
-                          Map.of("lsn", 1L << 50));
-                  connect()
-                      .call(
-                          "PATCH",
-                          ConnectorModel.path(shop.name()) + "/offsets",
-                          Map.of("offsets", List.of(offset)));
-                })),
+                sql("SELECT outbox_allow_binary()"),
+                cdc("value.converter", "org.apache.kafka.connect.storage.StringConverter"))),
         fault(
             "both relays",
             "two-relays",
             "switching-relays.md",
-            both(
-                debezium(),
-                shop -> create(shop.connector("outbox-polling.json").named("polling")))),
-        fault(
-            "messages and an unknown slot",
-            "neighbour-messages",
-            "slot other",
-            sql(MESSAGES, OTHER_SLOT)),
-        fault(
-            "released heartbeat and a neighbour",
-            "neighbour-messages",
-            "outbox-heartbeat",
-            both(
-                debezium(
-                    "heartbeat.action.query",
-                    "SELECT pg_logical_emit_message(true, 'outbox-heartbeat', now()::text)"),
-                neighbour("public.orders"))),
+            both(cdc(), shop -> create(shop.connector("outbox-polling.json").named("polling")))),
         fault(
             "neighbour that captures all tables",
             "neighbour-tables",
@@ -351,12 +248,9 @@ final class Faults {
   /** AdviceIT, DoctorIT and InstallIT meet these faults too. */
   static Stream<Arguments> repeated() {
     return Stream.of(
-        problem(
-            "slot_retired",
-            shop ->
-                shop.run(Sql.files("outbox", "recovery/retire_slot.sql").toArray(String[]::new))),
+        problem("slot_dropped", sql(CDC, "SELECT outbox_give_up_slots('outbox')", DROP_SLOT)),
         fault("no connector", "no-connector", "--connect", sql(CDC)),
-        fault("stopped connector", "connector-not-running", "/resume", debezium()),
+        fault("stopped connector", "connector-not-running", "/resume", cdc()),
         fault(
             "functions open to PUBLIC",
             "grants-unrelated",
@@ -403,35 +297,30 @@ final class Faults {
     };
   }
 
-  private static String revokeEmit(String type) {
-    return """
-        DO $$ BEGIN EXECUTE (SELECT 'REVOKE ALL ON FUNCTION ' || oid::regprocedure || ' FROM PUBLIC' FROM pg_proc
-                             WHERE proname = 'pg_logical_emit_message' AND proargtypes[2] = '%s'::regtype); END $$
-        """
-        .formatted(type);
-  }
-
-  /**
-   * The preset for Debezium's class, with pairs of a key and its value. An empty value removes the
-   * key.
-   */
-  static Fault debezium(String... changes) {
+  /** A stopped CDC connector, with pairs of a key and its value. */
+  static Fault cdc(String... changes) {
     return shop -> {
-      ConnectorFile file = shop.connector("outbox-debezium.json");
+      ConnectorFile file = shop.connector("outbox-cdc.json");
       for (int i = 0; i < changes.length; i += 2) {
-        file =
-            changes[i + 1].isEmpty()
-                ? file.without(changes[i])
-                : file.with(changes[i], changes[i + 1]);
+        file = file.with(changes[i], changes[i + 1]);
       }
       create(file);
     };
   }
 
+  /** A stopped connector with the settings of 0.8.0's preset for Debezium's class. */
+  private static void releasedDebezium(Installation shop) throws IOException {
+    create(
+        shop.connector("outbox-one-table-debezium.json")
+            .without("table.include.list")
+            .with("table.exclude.list", ".*\\.outbox_heartbeat")
+            .with("heartbeat.action.query", "SELECT outbox_beat('billing')"));
+  }
+
   static Fault neighbour(String tables) {
     return shop -> {
       shop.run("CREATE PUBLICATION other FOR ALL TABLES", OTHER_SLOT);
-      ConnectorFile file = shop.connector("outbox-debezium.json").named("other");
+      ConnectorFile file = shop.connector("outbox-one-table-debezium.json").named("other");
       for (String key : file.keys()) {
         file =
             key.matches("(transforms|predicates|table|message|heartbeat).*")

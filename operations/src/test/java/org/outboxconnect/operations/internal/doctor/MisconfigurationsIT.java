@@ -82,7 +82,6 @@ class MisconfigurationsIT {
       }
     } finally {
       shop.run(
-          "ALTER ROLE %s REPLICATION".formatted(Installation.RELAY_USER),
           "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = 'standby'");
     }
   }
@@ -98,7 +97,7 @@ class MisconfigurationsIT {
   @Test
   void should_write_nothing_and_accept_a_neighbour_that_filters_its_tables() throws Exception {
     shop.installSchema();
-    Faults.both(Faults.debezium(), Faults.neighbour("public.orders")).apply(shop);
+    Faults.both(Faults.cdc(), Faults.neighbour("public.orders")).apply(shop);
     shop.run("ALTER DATABASE %s SET default_transaction_read_only = on".formatted(shop.name()));
 
     JsonNode result = shop.ctl().run("doctor", "-o", "json").exits(1).json();

@@ -28,11 +28,12 @@ class ReplayIT {
   }
 
   @Test
-  void should_replay_under_cdc_by_command_and_by_update() throws Exception {
+  void should_replay_under_cdc() throws Exception {
     shop.start(shop.connector("outbox-cdc.json"));
     shop.append(1, 18, 3);
     appendBinary();
     List<String> originals = contents(shop.records(shop.topic(), 20));
+    shop.await("SELECT bool_and(published_at IS NOT NULL) FROM outbox");
     String[] replay = {"replay", "--since", "2h", "--for-consumer", "shipping"};
 
     Ctl.Result declined = shop.ctl().answering("n").run(replay).exits(1);
@@ -46,10 +47,8 @@ class ReplayIT {
     assertThat(contents(replayed)).isEqualTo(originals);
     assertThat(replayed).allMatch(each -> headers(each).get("outboxReplayFor").equals("shipping"));
 
-    shop.run("UPDATE outbox SET published_at = now()", "UPDATE outbox SET published_at = NULL");
-
-    assertThat(replays(60)).hasSize(40);
-    assertThat(shop.ctl().run("audit").exits(0).out()).contains("20 retained rows with 60 records");
+    shop.await("SELECT count(*) = 20 FROM outbox"); // the relay deletes the copies
+    assertThat(shop.ctl().run("audit").exits(0).out()).contains("20 retained rows with 40 records");
   }
 
   @Test
@@ -89,13 +88,15 @@ class ReplayIT {
   void should_select_cancel_and_refuse_without_sending() throws Exception {
     Ctl ctl = shop.ctl().withoutConnect();
     shop.append(1, 6, 3);
+    assertThat(ctl.run("replay", "--all", "-y").exits(1).err()).contains("still wait for the relay");
+    shop.run("UPDATE outbox SET published_at = now()");
     String kept = shop.texts("SELECT id FROM outbox").get(0);
     String gone = shop.texts("SELECT outbox_write('order', '1', 'Transient', '1')").get(0);
 
     assertThat(ctl.run("replay", "--aggregate-id=1", "--event-type=OrderPlaced", "--dry-run").out())
         .contains("Publish 2 events");
     assertThat(ctl.run("replay", "--id", kept + "," + gone, "-y").exits(1).err())
-        .contains("1 of the 2 IDs", "TRANSIENT");
+        .contains("1 of the 2 IDs", "transient");
     ctl.run("replay", "--id", UUID.randomUUID().toString(), "-y").exits(1);
     ctl.run("replay", "--aggregate-type=it's", "-y").exits(1);
     ctl.run("replay", "--until=2020-01-01", "-y").exits(1);
@@ -105,7 +106,9 @@ class ReplayIT {
     assertThat(shop.texts("SELECT id FROM outbox_replays")).isEmpty();
 
     appendBinary();
-    shop.run("SELECT outbox_cdc_register('outbox', 'outbox', false, carries_bytes => false)");
+    shop.run(
+        "UPDATE outbox SET published_at = now() WHERE transient IS NULL",
+        "SELECT outbox_cdc_register('outbox', 'outbox', carries_bytes => false)");
     assertThat(ctl.run("replay", "--all", "-y").exits(1).err())
         .contains("2 of the events have a binary");
     ctl.run("replay", "--event-type=OrderPlaced", "--dry-run").exits(0);
@@ -114,15 +117,18 @@ class ReplayIT {
         .contains("2 of the events have a binary");
 
     shop.run(
-        "SELECT outbox_cdc_register('outbox', 'outbox', false, carries_bytes => true)",
+        "SELECT outbox_cdc_register('outbox', 'outbox', carries_bytes => true)",
         "SELECT pg_drop_replication_slot('outbox')");
-    assertThat(ctl.run("replay", "--resume", "-y").exits(1).err()).contains("does not exist");
     ctl.run("replay", "--cancel", "-y").exits(0);
 
     assertThat(shop.texts("SELECT state || sent FROM outbox_replays"))
         .containsExactly("cancelled0");
     assertThat(shop.texts("SELECT id FROM outbox_replay_queue")).isEmpty();
-    assertThat(ctl.run("replay", "--all", "-y").exits(1).err()).contains("does not exist");
+
+    ctl.run("replay", "--all", "-y").exits(0);
+    assertThat(shop.texts("SELECT count(*) FROM outbox WHERE transient AND event_type <> 'Transient'"))
+        .as("the copies that wait for the relay, although the slot is gone")
+        .containsExactly("8");
   }
 
   private void appendBinary() throws Exception {

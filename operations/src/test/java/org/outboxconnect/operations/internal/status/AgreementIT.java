@@ -57,13 +57,10 @@ class AgreementIT {
   void should_keep_the_login_and_its_parameters_in_the_commands_of_advice() throws Exception {
     withSlotThatIsUpToDate();
     db.run(
-        "SELECT outbox_set_relay('switching')",
-        "SELECT outbox_write('order', '1', 'Placed', '{}')",
-        "UPDATE outbox SET created_at = now() - interval '90 seconds'",
-        "SELECT outbox_set_relay('cdc')");
+        "SELECT outbox_set_relay('cdc')", "SELECT pg_drop_replication_slot('outbox')");
     String url = db.url(db.postgres().user(), db.postgres().password()) + "?sslmode=disable";
 
-    assertThat(ctl().run("status", "--url", url).err())
+    assertThat(ctl().run("status", "--url", url).text())
         .containsPattern(
             "`outboxctl recover --url [^`]*sslmode=disable&user=%s"
                 .formatted(db.postgres().user()));

@@ -128,31 +128,6 @@ class ParkedIT {
   }
 
   @Test
-  void should_treat_a_spilled_event_as_waiting_and_a_spilled_heartbeat_as_nothing()
-      throws Exception {
-    db.installSchema();
-    String id = UUID.randomUUID().toString();
-    db.run(
-        "SELECT outbox_set_relay('cdc')",
-        """
-        INSERT INTO outbox_held (slot_name, place, outbox_table, event_id, lsn, committed_at, topic, state, attempts, column_names, column_types, column_texts, bytes)
-        SELECT slot_name, -place, source, '%s', '0/1', now() - interval '8 minutes', '', 'spilled', 0, '{}', '{}', '{}', 0
-        FROM outbox_registry, unnest('{outbox, outbox_heartbeat}'::regclass[]) WITH ORDINALITY AS given (source, place)
-        """
-            .formatted(id));
-
-    assertThat(owner().run("parked", "list").exits(0).out()).doesNotContain(id);
-    assertThat(owner().run("parked", "discard", id, "-y").exits(1).err()).contains("is not parked");
-    assertThat(memberOf("monitor").run("status").exits(1).out())
-        .contains("not been published for up to 8 min");
-    assertThat(owner().run("uninstall", "-y").exits(1).err())
-        .contains("1 event(s) are undelivered");
-
-    db.run("DELETE FROM outbox_held WHERE outbox_table = 'outbox'::regclass");
-    owner().run("uninstall", "-y").exits(0);
-  }
-
-  @Test
   void should_correct_an_event_that_the_polling_relay_has_parked() throws Exception {
     db.installSchema();
     db.run("SELECT outbox_create_polling()");

@@ -81,6 +81,7 @@ class QuarantineIT {
     assertThat(Topics.headers(records.get(0)))
         .containsEntry("id", misnamed)
         .containsEntry("tenant", "7");
+    db.await("SELECT pending_rows = 0 FROM outbox_status");
     assertThat(db.texts("SELECT id FROM outbox")).containsExactly(retained);
 
     assertThat(db.texts("SELECT quarantined_events FROM outbox_status")).containsExactly("1");
