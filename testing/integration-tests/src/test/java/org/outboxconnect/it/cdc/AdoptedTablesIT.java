@@ -112,7 +112,6 @@ class AdoptedTablesIT {
         PIPELINE
             .debeziumConnector()
             .named(CdcPipeline.CONNECTOR)
-            .without("table.exclude.list")
             .without("heartbeat.action.query")
             .without("transforms.outbox.table.field.event.key")
             .without("transforms.outbox.route.by.field")

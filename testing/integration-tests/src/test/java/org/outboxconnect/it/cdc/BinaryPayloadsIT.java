@@ -35,7 +35,7 @@ class BinaryPayloadsIT {
       }
     }
     PIPELINE.removeRelay();
-    PIPELINE.run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+    PIPELINE.createSlot();
   }
 
   private static List<byte[]> values(long seed) {
@@ -98,15 +98,12 @@ class BinaryPayloadsIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"outbox-cdc-wal-message.json", "outbox-polling.json"})
+  @ValueSource(strings = {"outbox-cdc.json", "outbox-polling.json"})
   void should_arrive_unchanged_in_every_mode_and_in_a_replay(String preset) throws Exception {
     boolean polling = preset.contains("polling");
     PIPELINE.run("GRANT outbox_poller TO " + CdcPipeline.RELAY);
     PIPELINE.create(PIPELINE.packagedConnector(preset));
     awaitAccepted();
-    if (!polling) {
-      PIPELINE.awaitStatus("messages AND problem IS NULL");
-    }
     String prefix = polling ? "polled-" : "streamed-";
 
     for (String mode : List.of("write", "emit", "append")) {
@@ -114,17 +111,12 @@ class BinaryPayloadsIT {
       assertArrives(prefix + mode, values(mode.hashCode()));
     }
 
+    PIPELINE.awaitSettled();
     if (!polling) {
       assertThat(PIPELINE.texts("SELECT DISTINCT aggregate_type FROM outbox"))
           .containsExactly("streamed-append");
     }
-    Wait.require(
-        "the rows to be marked",
-        CdcPipeline.GENEROUS,
-        () -> {
-          PIPELINE.watch("SELECT outbox_mark_published() WHERE " + !polling);
-          return PIPELINE.watch("SELECT 1 FROM outbox WHERE published_at IS NULL").isEmpty();
-        });
+
     PIPELINE.run("UPDATE outbox SET published_at = NULL WHERE aggregate_type LIKE '%append'");
     List<byte[]> twice = values("append".hashCode());
     twice.addAll(values("append".hashCode()));
@@ -132,21 +124,21 @@ class BinaryPayloadsIT {
   }
 
   @Test
-  void should_arrive_unchanged_as_fallback_rows_and_in_quarantine() throws Exception {
+  void should_arrive_unchanged_from_the_table_and_in_quarantine() throws Exception {
     PIPELINE.run("SELECT outbox_allow_binary(), pg_drop_replication_slot('outbox')");
     List<byte[]> values = values(1);
-    write("write", "fallback", values);
+    write("write", "listed", values);
     write("write", "unlisted", values);
-    PIPELINE.awaitStatus("fallback_rows = " + 2 * values.size());
-    PIPELINE.run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+    PIPELINE.awaitStatus("pending_rows = " + 2 * values.size());
+    PIPELINE.createSlot();
 
     PIPELINE.create(
         PIPELINE
             .packagedConnector()
-            .with("transforms.guard.aggregate.types", "fallback")
+            .with("transforms.guard.aggregate.types", "listed")
             .with("transforms.guard.on.violation", "quarantine"));
 
-    assertArrives("fallback", values);
+    assertArrives("listed", values);
     try (TopicReader reader = PIPELINE.reader("outbox.quarantine")) {
       List<ConsumerRecord<byte[], byte[]>> records = reader.await(values.size());
       assertThat(

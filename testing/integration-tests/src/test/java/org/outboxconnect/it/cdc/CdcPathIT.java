@@ -15,9 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.client.OutboxEvent;
-import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.connect.ConnectorFile;
-import org.outboxconnect.stack.process.Wait;
 
 class CdcPathIT {
 
@@ -28,10 +26,8 @@ class CdcPathIT {
   @BeforeAll
   static void writeSomeEventsBeforeTheConnectorExists() throws Exception {
     PIPELINE.run("SELECT pg_drop_replication_slot('outbox')");
-    PIPELINE.write(List.of(eventWithOddText("Fallback.v1-x_y")));
-    try (Connection superuser = PIPELINE.superuser()) {
-      SchemaScripts.ADMIN.apply(superuser);
-    }
+    PIPELINE.write(List.of(eventWithOddText("Table.v1-x_y")));
+    PIPELINE.createSlot();
     for (int i = 0; i < EARLY_EVENTS; i++) {
       PIPELINE.write(List.of(event("Early", "early-" + i, "{}")));
     }
@@ -148,13 +144,9 @@ class CdcPathIT {
   }
 
   @Test
-  void should_put_exactly_these_bytes_on_the_topic_also_for_a_fallback_row() throws Exception {
-    assertBytesOn("Fallback.v1-x_y.events");
-    Wait.require(
-        "the fallback row to be deleted",
-        CdcPipeline.GENEROUS,
-        () -> PIPELINE.texts("SELECT id FROM outbox").isEmpty());
-
+  void should_put_exactly_these_bytes_on_the_topic_also_from_the_table() throws Exception {
+    assertBytesOn("Table.v1-x_y.events");
+    PIPELINE.awaitEmpty("outbox");
     PIPELINE.write(List.of(eventWithOddText("Bytes.v1-x_y")));
 
     assertBytesOn("Bytes.v1-x_y.events");

@@ -211,7 +211,6 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
   /** A connector beside the other one that relays nothing. */
   ConnectorFile idleConnector() {
     return debeziumConnector()
-        .without("table.exclude.list")
         .without("heartbeat.action.query")
         .named(IDLE)
         .with("topic.prefix", IDLE)
@@ -290,10 +289,46 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
     }
     run(
         "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots",
-        "TRUNCATE outbox, outbox_marks, outbox_fallback, outbox_slots, outbox_spills",
+        "TRUNCATE outbox, outbox_slots, outbox_baselines, outbox_unsettled, outbox_held_discards",
         "TRUNCATE outbox_held, outbox_held_slots, outbox_quarantined, outbox_relay_topics",
         "UPDATE outbox_registry SET publish_errors = 0, publish_error = NULL",
-        "SELECT outbox_set_relay('unknown', false), outbox_clear_gap()");
+        "SELECT outbox_set_relay('unknown'), outbox_clear_gap()");
+  }
+
+  /** Runs the scripts of schema/admin, so that later events come through the slot. */
+  public void createSlot() throws SQLException {
+    try (Connection superuser = superuser()) {
+      SchemaScripts.ADMIN.apply(superuser);
+    }
+  }
+
+  /** Waits until a query returns a row. */
+  public void awaitRow(String query) {
+    Wait.require(query, GENEROUS, () -> !watch(query).isEmpty());
+  }
+
+  /** Waits until the relay has deleted all rows of an outbox. */
+  public void awaitEmpty(String table) {
+    awaitRow("SELECT 1 WHERE NOT EXISTS (SELECT FROM %s)".formatted(table));
+  }
+
+  /** Waits until the relay has deleted or marked all rows of the default outbox. */
+  public void awaitSettled() {
+    awaitRow("SELECT 1 WHERE NOT EXISTS (SELECT FROM outbox WHERE published_at IS NULL)");
+  }
+
+  /** Waits until the connector reads its slot, and the slot supplies every new event. */
+  public void awaitStreaming() {
+    awaitRow(
+        "SELECT 1 FROM outbox_baselines JOIN pg_replication_slots USING (slot_name) WHERE active AND wal_status <> 'lost' AND baseline IS NOT NULL");
+  }
+
+  /** The possible gap that outbox_status shows for the default outbox; empty if there is none. */
+  public String possibleGap() throws SQLException {
+    return texts(
+            "SELECT concat(possible_gap) FROM outbox_status WHERE outbox_table = '%s'"
+                .formatted(qualified("outbox")))
+        .get(0);
   }
 
   /** The packaged file with the folder of the secrets. */
@@ -301,9 +336,13 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
     return packagedConnector("outbox-cdc.json");
   }
 
-  /** The preset for Debezium's own class, which checks nothing and creates a missing slot. */
+  /**
+   * The one-table preset for Debezium's own class, on the default outbox. That class checks nothing
+   * and settles no rows, so it suits only the tests of SMTs and messages.
+   */
   public ConnectorFile debeziumConnector() {
-    return packagedConnector("outbox-debezium.json");
+    return packagedConnector("outbox-one-table-debezium.json")
+        .with("table.include.list", home + "\\.outbox");
   }
 
   /** The packaged file with a short retry backoff, for tests that break its connection. */

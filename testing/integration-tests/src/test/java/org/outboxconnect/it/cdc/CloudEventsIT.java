@@ -28,11 +28,11 @@ class CloudEventsIT {
   void should_be_read_by_the_sdk_from_both_relays() throws Exception {
     PIPELINE.create(
         PIPELINE
-            .packagedConnector("outbox-cdc-wal-message.json")
+            .packagedConnector()
             .with("transforms.headers.cloudevents.source", SOURCE)
             .with("transforms.guard.payload.max.bytes", "4096")
             .with("transforms.guard.on.violation", "quarantine"));
-    PIPELINE.awaitStatus("messages AND problem IS NULL");
+    PIPELINE.awaitStatus("relay = 'cdc' AND problem IS NULL");
     assertReadable("write");
     assertReadable("emit");
     assertGuardCountsTheSubject();

@@ -57,17 +57,19 @@ class DeniedTopicIT {
         TopicReader polled = PIPELINE.reader("Tested.polled")) {
       Acls.deny(admin, "outboxctl-test.events", AclOperation.WRITE);
       Acls.deny(admin, "outboxctl-test.polled", AclOperation.ALL);
-      PIPELINE.createConnector();
-      write("outboxctl-test", "install");
-      write("Tested", "after");
-      streamed.awaitKey("after");
-      PIPELINE.awaitStatus("last_publish_error ~ 'skipped.*outboxctl-test.events'");
-
       PIPELINE.create(faults.polling());
       faults.append("outboxctl-test", "install", 1, 1, 10);
       faults.append("Tested", "after", 1, 1, 10);
       polled.awaitKey("after");
       PIPELINE.awaitStatus("last_publish_error ~ 'skipped.*outboxctl-test.polled'");
+
+      faults.switchToCdc();
+      PIPELINE.createConnector();
+      write("outboxctl-test", "install");
+      write("Tested", "after");
+      streamed.awaitKey("after");
+      PIPELINE.awaitStatus("last_publish_error ~ 'skipped.*outboxctl-test.events'");
+      PIPELINE.awaitSettled();
     }
   }
 

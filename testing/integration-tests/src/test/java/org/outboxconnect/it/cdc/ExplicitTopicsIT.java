@@ -32,7 +32,7 @@ class ExplicitTopicsIT {
   @AfterEach
   void removeRelay() throws SQLException {
     PIPELINE.removeRelay();
-    PIPELINE.run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+    PIPELINE.createSlot();
   }
 
   @ParameterizedTest
@@ -43,21 +43,22 @@ class ExplicitTopicsIT {
         new RecordComparison(PIPELINE.stack().broker().bootstrapServers(), reader + "-raw");
     PIPELINE.create(
         PIPELINE
-            .packagedConnector("outbox-cdc-wal-message.json")
+            .packagedConnector()
             .with("reader", reader)
-            .with("transforms", "message,guard,headers,outbox,record")
+            .with("transforms", "guard,headers,outbox,record")
             .with("transforms.record.type", "org.outboxconnect.smt.OutboxRecord")
             .with("transforms.guard.explicit.topics", reader + "-.*")
             .with("transforms.guard.on.violation", "quarantine")
             .with("transforms.guard.quarantine.topic", "quarantine-" + reader)
             .with("transforms.headers.cloudevents.source", "/shop")
             .with("key.converter", "org.outboxconnect.connect.OutboxConverter"));
-    PIPELINE.awaitStatus("messages AND problem IS NULL");
+    PIPELINE.awaitStatus("relay = 'cdc' AND problem IS NULL");
 
     for (OutboxMode mode : OutboxMode.values()) {
       write(mode, records.send(mode.name().hashCode(), 100));
     }
     records.assertSame();
+    PIPELINE.awaitSettled();
     assertThat(PIPELINE.texts("SELECT count(*) FROM outbox")).containsExactly("100");
 
     assertOwnEventsChangeOnlyTheirTopic(reader);

@@ -17,7 +17,7 @@ import org.outboxconnect.stack.process.Wait;
 class FilteredRecordsIT {
 
   /** More than the CDC relay keeps in flight. */
-  private static final int FALLBACK_ROWS = 1_100;
+  private static final int ROWS = 1_100;
 
   @RegisterExtension
   static final CdcPipeline PIPELINE =
@@ -48,23 +48,20 @@ class FilteredRecordsIT {
   }
 
   @Test
-  void should_get_past_fallback_rows_that_are_all_filtered() throws Exception {
+  void should_get_past_rows_of_the_table_that_are_all_filtered() throws Exception {
     new TopicFaults(PIPELINE).removeRelays();
-    write("Skipped", "fallback", FALLBACK_ROWS);
-    write("Later", "fallback", 1);
-    write("Skipped", "fallback", 1);
-    assertThat(PIPELINE.texts("SELECT 1 FROM outbox_fallback")).hasSize(FALLBACK_ROWS + 2);
-    PIPELINE.run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+    write("Skipped", "waiting", ROWS);
+    write("Later", "waiting", 1);
+    write("Skipped", "waiting", 1);
+    assertThat(PIPELINE.texts("SELECT 1 FROM outbox")).hasSize(ROWS + 2);
+    PIPELINE.createSlot();
 
     PIPELINE.create(filtering(PIPELINE.packagedConnector("outbox-cdc-exactly-once.json")));
 
     try (TopicReader later = PIPELINE.reader("Later.events")) {
       later.await(1);
     }
-    Wait.require(
-        "the fallback rows to be deleted",
-        CdcPipeline.GENEROUS,
-        () -> PIPELINE.watch("SELECT 1 FROM outbox_fallback").isEmpty());
+    PIPELINE.awaitEmpty("outbox");
   }
 
   @Test

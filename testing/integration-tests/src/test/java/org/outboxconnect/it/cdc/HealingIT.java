@@ -4,11 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.it.cdc.CdcPipeline.GENEROUS;
 
 import java.sql.Connection;
-import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
@@ -18,21 +16,17 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.outboxconnect.stack.connect.ConnectorFile;
-import org.outboxconnect.stack.process.Wait;
 
 /** Slots are lost while services write, and no operator acts. */
 class HealingIT {
-
-  private static final String TURN_ON =
-      "ALTER DATABASE %s SET outbox.test_healing = on".formatted(CdcPipeline.DATABASE);
 
   @Nested
   class WithDefaults {
     @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
     @BeforeAll
-    static void start() throws SQLException {
-      PIPELINE.run(TURN_ON);
+    static void start() {
+
       PIPELINE.createConnector();
     }
 
@@ -40,7 +34,7 @@ class HealingIT {
     @Tag("ci")
     void should_deliver_within_30_seconds_while_an_open_transaction_delays_the_new_slot()
         throws Exception {
-      try (CountingWriters writers = new CountingWriters(PIPELINE, "Open");
+      try (CountingWriters writers = new CountingWriters(PIPELINE, "Open", "write");
           TopicReader reader = PIPELINE.reader("Open.events")) {
         reader.await(10);
         try (Connection other = PIPELINE.stack().postgres().connect();
@@ -50,14 +44,14 @@ class HealingIT {
 
           SlotFault.DROP.cause(PIPELINE);
 
-          awaitSettled(PIPELINE, "Open", Duration.ofSeconds(30));
-          awaitRow(
-              PIPELINE,
+          writers.awaitSettled(Duration.ofSeconds(30));
+          PIPELINE.awaitRow(
               "SELECT 1 FROM pg_stat_activity WHERE query LIKE 'SELECT pg_create_logical%' AND wait_event = 'transactionid'");
-          awaitSettled(PIPELINE, "Open", Duration.ofSeconds(30));
+          writers.awaitSettled(Duration.ofSeconds(30));
         }
-        awaitStreaming(PIPELINE, 1);
-        requireAllInOrder(writers, reader);
+        writers.awaitStreaming(1);
+        assertThat(writers.requireAllInOrder(reader)).as("duplicates").isLessThan(100);
+        assertThat(PIPELINE.possibleGap()).isEmpty();
       }
     }
   }
@@ -68,8 +62,8 @@ class HealingIT {
     @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(15);
 
     @BeforeAll
-    static void start() throws SQLException {
-      PIPELINE.run(TURN_ON);
+    static void start() {
+
       PIPELINE.create(quick(PIPELINE).with("reader", "debezium"));
     }
 
@@ -87,8 +81,8 @@ class HealingIT {
     @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(14);
 
     @BeforeAll
-    static void start() throws SQLException {
-      PIPELINE.run(TURN_ON);
+    static void start() {
+
       PIPELINE.create(quick(PIPELINE).with("reader", "direct"));
     }
 
@@ -107,7 +101,7 @@ class HealingIT {
 
     @BeforeAll
     static void start() throws Exception {
-      PIPELINE.run(TURN_ON);
+
       ShardSet shards = new ShardSet(PIPELINE, 2);
       shards.replaceTheOnlyRelay();
       shards.createConnectors();
@@ -130,65 +124,33 @@ class HealingIT {
       CdcPipeline pipeline, SlotFault fault, int slots) throws Exception {
     Parking parking = new Parking(pipeline);
     String type = "Parked" + fault;
-    UUID invalid = parking.write("outbox_append", type, "a", 1, Parking.INVALID_BYTES);
+    UUID invalid = parking.write("outbox_write", type, "a", 1, Parking.INVALID_BYTES);
     parking.write("outbox_append", type, "a", 2, 10);
-    awaitRow(pipeline, "SELECT 1 FROM outbox_held HAVING count(*) = 2");
+    pipeline.awaitRow("SELECT 1 FROM outbox_held HAVING count(*) = 2");
 
     requireHealing(pipeline, fault, slots);
 
-    parking.write("outbox_append", type, "a", 3, 10);
-    awaitRow(pipeline, "SELECT 1 FROM outbox_held HAVING count(*) = 3");
+    parking.write("outbox_write", type, "a", 3, 10);
+    pipeline.awaitRow("SELECT 1 FROM outbox_held HAVING count(*) = 3");
     parking.correctAndRelease(invalid, 1);
     try (TopicReader reader = pipeline.reader(type + ".events")) {
       Parking.requireInOrder(reader, List.of(1, 2, 3));
     }
-    awaitSettled(pipeline, type, GENEROUS);
+    pipeline.awaitSettled();
   }
 
   private static void requireHealing(CdcPipeline pipeline, SlotFault fault, int slots)
       throws Exception {
     String type = fault.name();
-    try (CountingWriters writers = new CountingWriters(pipeline, type);
+    try (CountingWriters writers = new CountingWriters(pipeline, type, "write", "append", "emit");
         TopicReader reader = pipeline.reader(type + ".events")) {
       reader.await(10);
 
       fault.cause(pipeline);
 
-      awaitSettled(pipeline, type, GENEROUS);
-      awaitStreaming(pipeline, slots);
-      requireAllInOrder(writers, reader);
+      writers.awaitSettled(GENEROUS);
+      writers.awaitStreaming(slots);
+      writers.requireAllInOrder(reader);
     }
-  }
-
-  /** Waits until all rows of an aggregate type that exist now are marked. */
-  private static void awaitSettled(CdcPipeline pipeline, String type, Duration limit)
-      throws SQLException {
-    String pending =
-        "SELECT 1 FROM outbox WHERE published_at IS NULL AND aggregate_type = '%s' AND position <= %s"
-            .formatted(type, pipeline.texts("SELECT max(position) FROM outbox").get(0));
-    Wait.require("the rows to be marked", limit, () -> pipeline.texts(pending).isEmpty());
-  }
-
-  /** Waits until each slot has delivered a row above its baseline. */
-  private static void awaitStreaming(CdcPipeline pipeline, int slots) {
-    awaitRow(
-        pipeline,
-        """
-        SELECT 1 FROM outbox_baselines JOIN pg_replication_slots USING (slot_name)
-        WHERE active AND wal_status = 'reserved' AND EXISTS (SELECT FROM outbox WHERE position > baseline + 20 AND published_at IS NOT NULL)
-        HAVING count(*) = %d
-        """
-            .formatted(slots));
-  }
-
-  private static void requireAllInOrder(CountingWriters writers, TopicReader reader)
-      throws SQLException {
-    writers.stop();
-    Map<String, List<Integer>> committed = writers.committed();
-    assertThat(ShardLoad.firsts(reader.awaitFirsts(committed))).isEqualTo(committed);
-  }
-
-  private static void awaitRow(CdcPipeline pipeline, String query) {
-    Wait.require(query, GENEROUS, () -> !pipeline.texts(query).isEmpty());
   }
 }

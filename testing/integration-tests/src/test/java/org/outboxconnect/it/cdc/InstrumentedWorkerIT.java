@@ -1,8 +1,8 @@
 package org.outboxconnect.it.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.outboxconnect.it.cdc.CdcPipeline.GENEROUS;
 
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.stack.connect.ConnectCluster;
 import org.outboxconnect.stack.connect.ConnectorFile;
+import org.outboxconnect.stack.process.Wait;
 
 /** Workers with OpenTelemetry's interceptor or agent, and with Strimzi's metrics reporter. */
 @Tag("extended")
@@ -25,13 +26,14 @@ class InstrumentedWorkerIT {
   private static final String REPORTER =
       "io.strimzi.kafka.metrics.prometheus.ClientMetricsReporter";
   private static final String INTERCEPTORS = "producer.override.interceptor.classes";
-  private static final List<String> SUFFIXES = List.of(".events", ".polled");
 
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
+  private TopicFaults faults;
+
   @BeforeEach
   void reset() throws Exception {
-    var unused = new TopicFaults(PIPELINE);
+    faults = new TopicFaults(PIPELINE);
   }
 
   @Test
@@ -52,17 +54,15 @@ class InstrumentedWorkerIT {
                 .connectVersion("instrumented")
                 .environment("JAVA_TOOL_OPTIONS", options)
                 .start()) {
-      write("Intercepted");
       ConnectorFile polling = polling("");
-      connect.rest().create(preset("cdc-no-overrides"));
-      connect
-          .rest()
-          .create(
-              polling
-                  .with(INTERCEPTORS, polling.value(INTERCEPTORS) + "," + INTERCEPTOR)
-                  .with("producer.override.metric.reporters", REPORTER));
+      relayWithEach(
+          connect,
+          "Intercepted",
+          polling
+              .with(INTERCEPTORS, polling.value(INTERCEPTORS) + "," + INTERCEPTOR)
+              .with("producer.override.metric.reporters", REPORTER),
+          preset("cdc-no-overrides"));
 
-      assertWorkersSpanInWritersTrace("Intercepted");
       assertThat(worker.log().lines().filter(line -> line.contains("has no JMX metrics")))
           .isNotEmpty()
           .allMatch(line -> line.contains("[connector-producer-outbox-polling-0]"));
@@ -74,12 +74,26 @@ class InstrumentedWorkerIT {
   void should_keep_the_trace_when_the_worker_has_the_agent() throws Exception {
     try (FurtherWorker worker = withAgent("Agent");
         ConnectCluster connect = worker.start()) {
-      write("Agent");
-      connect.rest().create(preset("cdc"));
-      connect.rest().create(polling("-no-overrides"));
-
-      assertWorkersSpanInWritersTrace("Agent");
+      relayWithEach(connect, "Agent", polling("-no-overrides"), preset("cdc"));
     }
+  }
+
+  private void relayWithEach(
+      ConnectCluster connect, String type, ConnectorFile polling, ConnectorFile cdc)
+      throws Exception {
+    write(type, ".polled");
+    connect.rest().create(polling);
+    assertWorkersSpanInWritersTrace(type + ".polled");
+    connect.rest().stop(polling.name());
+    Wait.require(
+        "the end of polling",
+        GENEROUS,
+        () -> connect.rest().status(polling.name()).tasks().isEmpty());
+
+    faults.switchToCdc();
+    write(type, ".events");
+    connect.rest().create(cdc);
+    assertWorkersSpanInWritersTrace(type + ".events");
   }
 
   private static FurtherWorker withAgent(String group) {
@@ -99,8 +113,8 @@ class InstrumentedWorkerIT {
   }
 
   /** Writes an event with a trace context, and then one without. */
-  private static void write(String type) throws Exception {
-    SUFFIXES.forEach(suffix -> PIPELINE.stack().broker().createTopic(type + suffix, 1));
+  private static void write(String type, String suffix) throws Exception {
+    PIPELINE.stack().broker().createTopic(type + suffix, 1);
     PIPELINE.run(
         """
         SELECT outbox_append('%1$s', 'a', 'Made', '{}'::jsonb,
@@ -109,19 +123,17 @@ class InstrumentedWorkerIT {
             .formatted(type, TRACEPARENT));
   }
 
-  private static void assertWorkersSpanInWritersTrace(String type) {
-    for (String suffix : SUFFIXES) {
-      try (TopicReader reader = PIPELINE.reader(type + suffix)) {
-        var records = reader.await(2);
-        assertThat(TopicReader.headers(records.get(0)))
-            .containsOnlyOnce("tracestate=shop=1", "baggage=tenant=7")
-            .filteredOn(header -> header.startsWith("traceparent="))
-            .singleElement()
-            .asString()
-            .contains(TRACE)
-            .doesNotContain(SPAN);
-        assertThat(TopicReader.header(records.get(1), "traceparent")).doesNotContain(TRACE);
-      }
+  private static void assertWorkersSpanInWritersTrace(String topic) {
+    try (TopicReader reader = PIPELINE.reader(topic)) {
+      var records = reader.await(2);
+      assertThat(TopicReader.headers(records.get(0)))
+          .containsOnlyOnce("tracestate=shop=1", "baggage=tenant=7")
+          .filteredOn(header -> header.startsWith("traceparent="))
+          .singleElement()
+          .asString()
+          .contains(TRACE)
+          .doesNotContain(SPAN);
+      assertThat(TopicReader.header(records.get(1), "traceparent")).doesNotContain(TRACE);
     }
   }
 }

@@ -1,6 +1,7 @@
 package org.outboxconnect.it.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.outboxconnect.it.cdc.CdcPipeline.GENEROUS;
 
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -22,6 +23,7 @@ import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.connect.ConnectorFile;
+import org.outboxconnect.stack.process.Wait;
 
 /** The pipeline on a database and a schema with odd names. */
 @Tag("extended")
@@ -62,6 +64,10 @@ class OddNamesPathIT {
       assertThat(Inbox.forConsumer("odd").record(consumer, id)).isEqualTo(InboxOutcome.DUPLICATE);
       consumer.rollback();
     }
+    Wait.require(
+        "the rows to be settled",
+        GENEROUS,
+        () -> texts("SELECT id FROM %s WHERE published_at IS NULL".formatted(OUTBOX)).isEmpty());
     assertThat(texts("SELECT event_type FROM " + OUTBOX)).containsExactly("RETAINED");
     assertThat(
             texts(
@@ -89,9 +95,7 @@ class OddNamesPathIT {
   }
 
   private static ConnectorFile on(String database) {
-    return PIPELINE
-        .packagedConnector("outbox-cdc-wal-message.json")
-        .with("database.dbname", database);
+    return PIPELINE.packagedConnector().with("database.dbname", database);
   }
 
   private static void install(String database) throws SQLException {

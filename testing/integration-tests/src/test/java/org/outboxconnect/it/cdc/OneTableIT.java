@@ -91,7 +91,7 @@ class OneTableIT {
         TopicReader moved = PIPELINE.reader("moved.events")) {
       moved.await(100);
 
-      outboxctl(0, "install --writer %s --copy-after 0s --adopt public.outbox".formatted(SERVICE));
+      outboxctl(0, "install --writer %s --adopt public.outbox".formatted(SERVICE));
 
       writers.awaitMore();
       deployed.set(traced().build());

@@ -159,7 +159,7 @@ class OutboxGuardFailIT {
   /** Each time one key differs from the packaged file, none of them one of the chain's. */
   @Test
   void should_need_one_key_when_prefix_schema_or_table_is_renamed() throws Exception {
-    ConnectorFile packaged = PIPELINE.debeziumConnector().without("table.exclude.list");
+    ConnectorFile packaged = PIPELINE.debeziumConnector();
     PIPELINE.run(
         "ALTER PUBLICATION outbox ADD TABLE shop.outbox, sales.messages",
         "GRANT USAGE ON SCHEMA shop TO outbox_relay",
@@ -174,12 +174,8 @@ class OutboxGuardFailIT {
         "Prefix");
   }
 
-  /** There is a second table of this name, so the packaged pattern for all schemas fits two. */
   private static ConnectorFile packaged() {
-    return PIPELINE
-        .debeziumConnector()
-        .without("table.exclude.list")
-        .with("table.include.list", "sales\\.outbox");
+    return PIPELINE.debeziumConnector();
   }
 
   private static void requireDelivery(ConnectorFile connector, String table, String aggregateType)

@@ -82,7 +82,7 @@ class OutboxGuardIT {
     more.replaceAll((name, count) -> count - before.get(name));
     Map<String, Long> byRule = new TreeMap<>();
     ruleById.values().forEach(rule -> byRule.merge(QUARANTINED + rule, 1L, Long::sum));
-    assertThat(more).containsAllEntriesOf(byRule).containsEntry(QUARANTINED + "message", 0L);
+    assertThat(more).containsAllEntriesOf(byRule);
   }
 
   /** What the guard has counted, as the worker's JMX shows it. */

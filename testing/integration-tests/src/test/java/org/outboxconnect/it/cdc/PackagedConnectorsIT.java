@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.outboxconnect.it.cdc.WalMessages.Event;
+import org.outboxconnect.it.cdc.BatchWriter.Event;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.EmbeddedStackBuilder;
 
@@ -54,7 +54,7 @@ class PackagedConnectorsIT {
       try (Stream<Path> files = Files.list(FOLDER)) {
         return files
             .map(file -> file.getFileName().toString())
-            .filter(name -> name.matches("outbox-(cdc.*|debezium)\\.json"))
+            .filter(name -> name.matches("outbox-cdc.*\\.json"))
             .filter(name -> !name.contains("sharded")) // this database has no shards
             .filter(name -> !name.contains("exactly-once")) // this worker refuses it
             .toList();
@@ -81,11 +81,8 @@ class PackagedConnectorsIT {
       "outbox-cdc.json, outbox_emit, EmittedAsRow",
       "outbox-cdc-low-latency.json, outbox_write, Fast",
       "outbox-cdc-high-throughput.json, outbox_write, Many",
-      "outbox-cdc-wal-message.json, outbox_emit, Emitted",
-      "outbox-cdc-wal-message.json, outbox_write, Kept",
       "outbox-cdc.json, outbox_daily_append, Daily",
-      "outbox-cdc.json, outbox_write, BesideDaily",
-      "outbox-debezium.json, outbox_daily_append, Debezium"
+      "outbox-cdc.json, outbox_write, BesideDaily"
     })
     void should_deliver_order_and_bytes_when_it_is_posted(
         String file, String function, String aggregateType) throws Exception {
@@ -95,7 +92,7 @@ class PackagedConnectorsIT {
 
       assertDelivered(records);
       assertThat(records.get(EVENTS - 1).offset()).isEqualTo(EVENTS - 1); // no transaction
-      assertThat(PIPELINE.texts("SELECT id FROM outbox")).isEmpty();
+      PIPELINE.awaitEmpty("outbox");
     }
   }
 
@@ -139,7 +136,7 @@ class PackagedConnectorsIT {
   /** Writes numbered events of one aggregate and one with odd text, and reads what arrives. */
   private static List<ConsumerRecord<byte[], byte[]>> written(
       CdcPipeline pipeline, String function, String aggregateType) throws Exception {
-    WalMessages writer = new WalMessages(pipeline);
+    BatchWriter writer = new BatchWriter(pipeline);
     int perTransaction = (EVENTS - 1) / TRANSACTIONS;
     for (int t = 0; t < TRANSACTIONS; t++) {
       int first = t * perTransaction;

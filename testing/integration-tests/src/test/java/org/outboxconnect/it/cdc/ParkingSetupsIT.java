@@ -47,39 +47,31 @@ class ParkingSetupsIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"debezium", "direct"})
-    void should_park_events_of_every_write_mode_and_a_malformed_message(String reader)
-        throws Exception {
-      PIPELINE.create(parking.connector("outbox-cdc-wal-message.json").with("reader", reader));
-      PIPELINE.awaitStatus("messages AND problem IS NULL");
+    void should_park_events_of_every_write_mode(String reader) throws Exception {
+      PIPELINE.create(parking.connector("outbox-cdc.json").with("reader", reader));
+      PIPELINE.awaitStatus("relay = 'cdc' AND problem IS NULL");
 
       for (String mode : List.of("write", "append", "emit")) {
         parking.requireOrderAroundInvalidEvent(reader + "-" + mode, "outbox_" + mode);
       }
 
-      PIPELINE.run("SELECT pg_logical_emit_message(true, 'outbox.sales.outbox', 'bad')");
-      parking.awaitHeld(1);
-      parking.awaitConfirmation();
-      assertThat(
-              PIPELINE.texts(
-                  "SELECT column_texts[array_position(column_names, 'content')] FROM outbox_held"))
-          .containsExactly("\\x626164");
-      PIPELINE.run("SELECT outbox_discard(ARRAY[parked_event_id]) FROM outbox_status");
-      parking.awaitHeld(0);
+      PIPELINE.awaitSettled();
     }
 
     @Test
-    void should_park_a_fallback_row_and_hold_streamed_events_behind_it() throws Exception {
+    void should_park_a_row_of_the_table_and_hold_streamed_events_behind_it() throws Exception {
       faults.removeRelays();
-      UUID invalid = parking.write("outbox_write", "Fallback", "a", 1, Parking.INVALID_BYTES);
-      parking.write("outbox_write", "Fallback", "a", 2, 10);
-      assertThat(PIPELINE.texts("SELECT id FROM outbox_fallback")).hasSize(2);
-      PIPELINE.run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+      UUID invalid = parking.write("outbox_write", "Table", "a", 1, Parking.INVALID_BYTES);
+      parking.write("outbox_write", "Table", "a", 2, 10);
+      assertThat(PIPELINE.texts("SELECT id FROM outbox")).hasSize(2);
+      PIPELINE.createSlot();
       PIPELINE.create(parking.connector(PRESET));
-      parking.await("NOT EXISTS (SELECT FROM outbox_fallback)");
-      parking.write("outbox_write", "Fallback", "a", 3, 10);
-      parking.write("outbox_write", "Fallback", "b", 4, 10);
+      parking.awaitHeld(2);
+      PIPELINE.awaitEmpty("outbox");
+      parking.write("outbox_write", "Table", "a", 3, 10);
+      parking.write("outbox_write", "Table", "b", 4, 10);
 
-      try (TopicReader reader = PIPELINE.reader("Fallback.events")) {
+      try (TopicReader reader = PIPELINE.reader("Table.events")) {
         Parking.requireInOrder(reader, List.of(4));
         parking.awaitHeld(3);
 

@@ -26,7 +26,7 @@ class PartitionedPathIT {
   private static final String EVENT_OF_AN_OLD_DAY =
       "INSERT INTO outbox_daily (id, aggregate_type, aggregate_id, event_type, payload, created_at)"
           + " VALUES (outbox_uuidv7(), 'Parted', '1', 'Happened', '{\"day\": \"old\"}', '2025-01-01 12:00Z')";
-  private static final String MARK = "SELECT outbox_mark_published(1000, 'outbox_daily')";
+
   private static final String OLD_PARTITION =
       "SELECT partition FROM outbox_partitions('outbox_daily') WHERE ends < now()";
 
@@ -45,7 +45,6 @@ class PartitionedPathIT {
           "SELECT outbox_create_partitions('outbox_daily', 0, '2025-01-01')",
           "SET outbox.table_name = 'outbox_daily'");
       SchemaScripts.ADMIN.apply(owner);
-      run(owner, MARK); // events from here on are marked
       PIPELINE.create(CdcPipeline.confirmingOften(PIPELINE.packagedConnector()));
 
       append("{\"day\": \"today\"}");
@@ -66,7 +65,7 @@ class PartitionedPathIT {
           "the partition to be dropped",
           Duration.ofSeconds(90),
           () -> {
-            run(owner, MARK, "CALL outbox_drop_partitions('outbox_daily', '0', '{outbox}')");
+            run(owner, "CALL outbox_drop_partitions('outbox_daily', '0', '{outbox}')");
             return query(owner, OLD_PARTITION).isEmpty();
           });
 

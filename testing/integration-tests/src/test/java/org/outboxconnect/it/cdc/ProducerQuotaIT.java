@@ -46,15 +46,18 @@ class ProducerQuotaIT {
                   .polling()
                   .with("producer.override.batch.size", "800000")
                   .with("producer.override.linger.ms", "3000"));
+      assertThat(TopicFaults.numbers(polled, EVENTS)).hasSize(EVENTS).isSorted();
+
+      faults.switchToCdc();
+      faults.append("Slow", "a", 1, EVENTS, 800);
       exactlyOnce
           .rest()
           .create(
               PIPELINE
                   .packagedConnector("outbox-cdc-exactly-once.json")
                   .with("database.password", CdcPipeline.PASSWORD));
-
-      assertThat(TopicFaults.numbers(polled, EVENTS)).hasSize(EVENTS).isSorted();
       assertThat(TopicFaults.numbers(captured, EVENTS)).hasSize(EVENTS).isSorted();
+
       setQuotas(admin, null);
 
       for (String log : List.of(faults.log(), worker.log())) {

@@ -1,6 +1,8 @@
 package org.outboxconnect.it.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.outboxconnect.it.cdc.CdcPipeline.CONNECTOR;
+import static org.outboxconnect.it.cdc.CdcPipeline.GENEROUS;
 
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -9,7 +11,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxEvent;
-import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 
@@ -20,28 +21,27 @@ class PromotedWithoutSlotIT {
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(14);
 
   @Test
-  void should_deliver_events_that_were_written_after_the_promotion() throws Exception {
+  void should_deliver_the_events_from_before_and_after_the_promotion() throws Exception {
     PIPELINE.createConnector();
     PostgresServer standby = PIPELINE.stack().postgres().startStandby();
     try (TopicReader reader = PIPELINE.reader("Order.events")) {
       OutboxEvent before = event("1");
       PIPELINE.write(List.of(before));
       reader.await(1);
+      PIPELINE.awaitEmpty("outbox");
+      PIPELINE.stopConnector();
+      OutboxEvent waiting = event("2");
+      PIPELINE.write(List.of(waiting));
+
       failOverTo(standby);
       assertThat(PIPELINE.texts(standby, "SELECT slot_name FROM pg_replication_slots")).isEmpty();
+      OutboxEvent after = event("3");
+      write(standby, after);
+      connectTo(standby);
 
-      List<OutboxEvent> kept = List.of(event("2"), event("3"));
-      for (OutboxEvent event : kept) {
-        write(standby, event);
-      }
-      assertThat(PIPELINE.texts(standby, "SELECT id FROM outbox ORDER BY position"))
-          .containsExactly(kept.get(0).id().toString(), kept.get(1).id().toString());
-
-      recoverOn(standby);
       assertThat(reader.await(3))
           .extracting(record -> TopicReader.header(record, "id"))
-          .containsExactly(
-              before.id().toString(), kept.get(0).id().toString(), kept.get(1).id().toString());
+          .containsExactly(before.id().toString(), waiting.id().toString(), after.id().toString());
     }
   }
 
@@ -65,17 +65,17 @@ class PromotedWithoutSlotIT {
     }
   }
 
-  private static void recoverOn(PostgresServer standby) throws SQLException {
-    try (Connection superuser = PIPELINE.superuser(standby)) {
-      SchemaScripts.ADMIN.apply(superuser);
-    }
+  private static void connectTo(PostgresServer standby) {
     PIPELINE
         .rest()
         .put(PIPELINE.packagedConnector().with("database.port", Integer.toString(standby.port())));
+    PIPELINE.rest().resume(CONNECTOR);
+    String healed =
+        "SELECT 1 FROM pg_replication_slots WHERE active AND NOT EXISTS (SELECT FROM outbox)";
     Wait.require(
-        "the fallback rows to be published",
-        CdcPipeline.GENEROUS,
-        () -> PIPELINE.texts(standby, "SELECT id FROM outbox").isEmpty());
+        "an empty outbox and a new slot",
+        GENEROUS,
+        () -> !PIPELINE.texts(standby, healed).isEmpty());
   }
 
   private static OutboxEvent event(String payload) {

@@ -17,6 +17,10 @@ public final class ReadmeCommands {
 
   private static final Pattern SHELL_BLOCK = Pattern.compile("(?ms)^```shell\n(.*?)^```$");
 
+  private static final String OUTBOXCTL =
+      "outboxctl() { '%s/bin/java' -XX:TieredStopAtLevel=1 -jar operations/target/outboxctl.jar \"$@\"; }\n"
+          .formatted(System.getProperty("java.home"));
+
   private ReadmeCommands() {}
 
   /** The shell blocks under a heading of a page in docs/operations, in their order. */
@@ -26,15 +30,11 @@ public final class ReadmeCommands {
     return SHELL_BLOCK.matcher(section).results().map(block -> block.group(1)).toList();
   }
 
-  /** Runs {@code outboxctl recover} for the connector, deleting the rows that it resends. */
-  public static void recoverSlot(CdcPipeline pipeline) throws Exception {
-    run(
-        pipeline,
-        "'%s/bin/java' -jar operations/target/outboxctl.jar recover --yes --delete-resent --connect %s --connector %s"
-            .formatted(
-                System.getProperty("java.home"),
-                pipeline.stack().connect().worker(0).restUrl(),
-                CdcPipeline.CONNECTOR));
+  /**
+   * Runs the packaged outboxctl as the superuser, confirms its plan, and requires it to succeed.
+   */
+  public static void outboxctl(CdcPipeline pipeline, String arguments) throws Exception {
+    run(pipeline, "outboxctl %s --yes".formatted(arguments));
   }
 
   /** Runs a command at the root of the repository, for the database of the shop. */
@@ -43,7 +43,7 @@ public final class ReadmeCommands {
     Path output = Files.createTempFile("psql", ".out");
     try {
       ProcessBuilder builder =
-          new ProcessBuilder("bash", "-c", command)
+          new ProcessBuilder("bash", "-c", OUTBOXCTL + command)
               .directory(CdcPipeline.root().toFile())
               .redirectErrorStream(true)
               .redirectOutput(output.toFile());

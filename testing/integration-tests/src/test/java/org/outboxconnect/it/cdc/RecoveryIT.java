@@ -1,67 +1,52 @@
 package org.outboxconnect.it.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.outboxconnect.it.cdc.CdcPipeline.CONNECTOR;
 
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxEvent;
-import org.outboxconnect.schema.SchemaScripts;
-import org.outboxconnect.stack.process.Wait;
-import org.outboxconnect.testing.RequiredTool;
 
-/**
- * Events that were written without a usable slot reach Kafka by the procedure of
- * docs/operations/slot-recovery.md, with the ids that the writer was told.
- */
-@RequiredTool("psql")
+/** An operator drops the slot for good, and later brings it back. Delivery goes on meanwhile. */
 @Tag("ci")
 class RecoveryIT {
 
-  private static final String KEPT =
-      "SELECT id FROM outbox WHERE published_at IS NULL ORDER BY position";
+  private static final String SLOTS = "SELECT slot_name FROM pg_replication_slots";
 
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
-  @BeforeEach
-  void startAnew() throws SQLException {
-    PIPELINE.removeRelay();
-    PIPELINE.run("SELECT outbox_set_relay('unknown')");
-  }
-
   @Test
-  void should_deliver_the_events_of_a_retired_slot_in_order_and_report_no_gap() throws Exception {
-    List<String> retire = ReadmeCommands.of("slot-recovery.md", "## Retiring a slot");
-    List<String> events = write("Retired", "before the first slot");
-    makeSlot();
-    PIPELINE.run("SELECT outbox_clear_gap()");
-    PIPELINE.createConnector();
-    try (TopicReader reader = PIPELINE.reader("Retired.events")) {
+  void should_deliver_in_order_without_a_slot_until_it_is_recovered_and_report_no_gap()
+      throws Exception {
+    PIPELINE.create(CdcPipeline.confirmingOften(PIPELINE.quickConnector()));
+    List<String> events = write("Dropped", "in the first slot");
+    try (TopicReader reader = PIPELINE.reader("Dropped.events")) {
       assertThat(deliveredIds(reader, 1)).isEqualTo(events);
-      PIPELINE.stopConnector();
-      events.addAll(write("Retired", "1", "2", "3"));
 
-      ReadmeCommands.run(PIPELINE, retire.get(0));
-      events.addAll(write("Retired", "without a slot"));
-      ReadmeCommands.recoverSlot(PIPELINE);
-      events.addAll(write("Retired", "in the new slot"));
+      ReadmeCommands.outboxctl(PIPELINE, "drop-slot");
+      events.addAll(write("Dropped", "1", "2", "without a slot"));
+      reader.awaitText("without a slot");
+      PIPELINE.awaitEmpty("outbox");
+      String delivered = PIPELINE.texts("SELECT now()").get(0);
+      PIPELINE.awaitStatus(
+          "problem_code = 'slot_dropped' AND now() - relay_delay > '%s'".formatted(delivered));
+      assertThat(PIPELINE.texts(SLOTS)).isEmpty();
 
-      Wait.require("an empty outbox", CdcPipeline.GENEROUS, () -> PIPELINE.watch(KEPT).isEmpty());
+      ReadmeCommands.outboxctl(
+          PIPELINE,
+          "recover --connect %s --connector %s"
+              .formatted(PIPELINE.stack().connect().worker(0).restUrl(), CONNECTOR));
+      PIPELINE.awaitStreaming();
+      events.addAll(write("Dropped", "in the new slot"));
+
       reader.awaitText("in the new slot");
       assertThat(deliveredIds(reader, events.size()).stream().distinct()).isEqualTo(events);
-      assertThat(PIPELINE.texts("SELECT concat(problem, possible_gap) FROM outbox_status"))
-          .containsExactly("");
-    }
-  }
-
-  private static void makeSlot() throws SQLException {
-    try (Connection superuser = PIPELINE.superuser()) {
-      SchemaScripts.ADMIN.apply(superuser);
+      PIPELINE.awaitEmpty("outbox");
+      PIPELINE.awaitStatus("problem IS NULL AND possible_gap IS NULL");
     }
   }
 

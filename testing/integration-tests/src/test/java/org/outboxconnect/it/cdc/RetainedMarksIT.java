@@ -16,12 +16,11 @@ import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.stack.process.Wait;
 
 /**
- * Retained rows are marked once Kafka has acknowledged them, and not when the relay has read them.
+ * Rows are marked or deleted once Kafka has acknowledged them, and not when the relay has read
+ * them.
  */
 @Tag("extended")
 class RetainedMarksIT {
-
-  private static final String MARK = "SELECT outbox_mark_published()";
 
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
 
@@ -47,28 +46,25 @@ class RetainedMarksIT {
   }
 
   @Test
-  void should_mark_no_row_when_the_relay_has_read_it_and_the_broker_is_down() throws Exception {
+  void should_settle_no_row_when_the_relay_has_read_it_and_the_broker_is_down() throws Exception {
     write("Blocked", 1);
     awaitAllMarked("Blocked"); // so that the topic is there and the producer knows it
     PIPELINE.stack().broker().kill();
     write("Blocked", 1);
+    PIPELINE.write(List.of(OutboxEvent.of("Blocked", "one", "Happened", "7")));
     String end = PIPELINE.texts("SELECT pg_current_wal_insert_lsn()").get(0);
-    PIPELINE.run(MARK); // notes the row
     awaitReplyAfterReading(end);
 
-    for (int call = 0; call < 3; call++) {
-      assertThat(PIPELINE.texts(MARK)).containsExactly("0");
-    }
-    assertThat(unmarked("Blocked")).hasSize(1);
     Wait.require(
         "a publish error",
         CdcPipeline.GENEROUS,
         () -> !PIPELINE.watch("SELECT 1 FROM outbox_status WHERE publish_errors > 0").isEmpty());
 
+    assertThat(unmarked("Blocked")).hasSize(2);
     PIPELINE.stack().broker().start();
     awaitAllMarked("Blocked");
     try (TopicReader reader = PIPELINE.reader("Blocked.events")) {
-      assertThat(reader.await(2)).extracting(TopicReader::value).contains("0");
+      assertThat(reader.awaitText("7")).extracting(TopicReader::value).startsWith("0", "0");
     }
   }
 
@@ -90,12 +86,7 @@ class RetainedMarksIT {
 
   private static void awaitAllMarked(String aggregateType) {
     Wait.require(
-        "all rows to be marked",
-        CdcPipeline.GENEROUS,
-        () -> {
-          PIPELINE.watch(MARK);
-          return unmarked(aggregateType).isEmpty();
-        });
+        "all rows to be marked", CdcPipeline.GENEROUS, () -> unmarked(aggregateType).isEmpty());
   }
 
   private static List<String> unmarked(String aggregateType) throws SQLException {

@@ -79,13 +79,4 @@ record ShardSet(CdcPipeline pipeline, int number) {
       pipeline.rest().delete(name);
     }
   }
-
-  /** What an operator does who has not read the chapter, for the controls. */
-  void makeAndUseAtOnce() throws Exception {
-    run(
-        ReadmeCommands.of("sharding.md", "## Changing the number of shards")
-            .get(0)
-            .replace("outbox.shards=3", "outbox.shards=" + number));
-    pipeline.run("SELECT outbox_create('sales', 'outbox', shards => %d)".formatted(number));
-  }
 }

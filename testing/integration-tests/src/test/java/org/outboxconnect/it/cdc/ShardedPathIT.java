@@ -93,7 +93,7 @@ class ShardedPathIT {
 
       assertThat(ShardLoad.firsts(reader.awaitFirsts(expected))).isEqualTo(expected);
     }
-    assertThat(PIPELINE.texts("SELECT id FROM outbox")).isEmpty();
+    PIPELINE.awaitEmpty("outbox");
   }
 
   private static void stopAndStart() {

@@ -9,7 +9,7 @@ import java.util.List;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 
-/** The ways in which the slots of a pipeline lose events that they have not delivered. */
+/** The ways in which the slots of a pipeline stop supplying the events that wait in them. */
 enum SlotFault {
   DROP {
     @Override
@@ -45,7 +45,7 @@ enum SlotFault {
       PostgresServer standby = primary.startStandby();
       List<String> connectors = pipeline.texts(SLOTS);
       connectors.forEach(pipeline::stopTasks);
-      awaitWaitingEvent(pipeline);
+      awaitFurtherEvents(pipeline);
       primary.stop();
       standby.stop();
       Path files = standby.copyFiles(false);
@@ -74,16 +74,16 @@ enum SlotFault {
           GENEROUS,
           () -> {
             pipeline.run("SELECT pg_terminate_backend(active_pid, 5000)" + from);
-            awaitWaitingEvent(pipeline);
+            awaitFurtherEvents(pipeline);
             return !pipeline.texts("SELECT " + call + from + " AND NOT active").isEmpty();
           });
     }
   }
 
-  private static void awaitWaitingEvent(CdcPipeline pipeline) throws SQLException {
-    String later =
-        "SELECT 1 FROM outbox WHERE position > %s + 10"
-            .formatted(pipeline.texts("SELECT max(position) FROM outbox").get(0));
-    Wait.require("further events", GENEROUS, () -> !pipeline.texts(later).isEmpty());
+  /** Waits until the writers have inserted further events, whether or not those are delivered. */
+  static void awaitFurtherEvents(CdcPipeline pipeline) throws SQLException {
+    String last = CountingWriters.LAST_POSITION;
+    pipeline.awaitRow(
+        "SELECT 1 WHERE %s > %s + 10".formatted(last, pipeline.texts("SELECT " + last).get(0)));
   }
 }

@@ -12,16 +12,18 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.outboxconnect.it.polling.Tools;
 import org.outboxconnect.stack.postgres.PostgresServer;
-import org.outboxconnect.stack.process.Wait;
 
 /** One run of the packaged {@code outboxctl spill}. Closing it kills the process. */
 public final class SpillCommand implements AutoCloseable {
+
+  /** The outcome for a slot that the command has dropped. */
+  public static final String DROPPED = "dropped";
 
   private final Path out = Files.createTempFile(Path.of("target"), "spill", ".json");
   private final Path err = Files.createTempFile(Path.of("target"), "spill", ".log");
   private final Process process;
 
-  SpillCommand(CdcPipeline pipeline, String login, String options) throws IOException {
+  private SpillCommand(CdcPipeline pipeline, String login, String options) throws IOException {
     PostgresServer server = pipeline.stack().postgres();
     // A fault may have changed the connector's password.
     String password =
@@ -37,36 +39,28 @@ public final class SpillCommand implements AutoCloseable {
     process = builder.redirectOutput(out.toFile()).redirectError(err.toFile()).start();
   }
 
-  /** Starts it with the connector's login. */
-  public static SpillCommand start(CdcPipeline pipeline, String options) throws IOException {
-    return new SpillCommand(pipeline, CdcPipeline.RELAY, options);
-  }
-
-  /** Runs it to its end, and returns its JSON. */
+  /** Runs it with the connector's login, and returns its JSON. */
   public static JsonNode run(CdcPipeline pipeline, int exitCode, String options) throws Exception {
-    try (SpillCommand command = start(pipeline, options)) {
+    try (SpillCommand command = new SpillCommand(pipeline, CdcPipeline.RELAY, options)) {
       return command.finish(exitCode);
     }
   }
 
-  /** Spills every slot, which nobody may be reading, and returns the number of events. */
-  public static long spill(CdcPipeline pipeline) throws Exception {
-    JsonNode result = run(pipeline, 0, "");
-    assertThat(outcomes(result)).as("%s", result).containsOnly("spilled");
-    return events(result);
-  }
-
-  /** Repeats it as a schedule would: a connector that has just stalled may confirm once more. */
-  public static long takeSlot(CdcPipeline pipeline, String login) throws Exception {
+  /**
+   * Drops every slot, and repeats that as a schedule would: a connector that has just stalled may
+   * confirm once more.
+   */
+  public static void spill(CdcPipeline pipeline, String login) throws Exception {
     long deadline = System.nanoTime() + GENEROUS.toNanos();
     JsonNode result;
     do {
+      pipeline.run(
+          "SELECT pg_switch_wal()", "CHECKPOINT"); // so that the slot retains a WAL segment
       try (SpillCommand command = new SpillCommand(pipeline, login, "--wait 1s")) {
         result = command.finish(0);
       }
     } while (outcomes(result).contains("catching_up") && System.nanoTime() < deadline);
-    assertThat(outcomes(result)).as("%s", result).containsOnly("spilled");
-    return events(result);
+    assertThat(outcomes(result)).as("%s", result).containsOnly(DROPPED);
   }
 
   /** The outcome for each slot. */
@@ -74,43 +68,21 @@ public final class SpillCommand implements AutoCloseable {
     return result.path("slots").findValuesAsText("outcome");
   }
 
-  /** The events of all slots. */
-  public static long events(JsonNode result) {
-    return result.path("slots").findValues("events").stream().mapToLong(JsonNode::asLong).sum();
-  }
-
-  /** Waits until the connector has sent and deleted all spilled rows. */
-  public static void awaitDrained(CdcPipeline pipeline) {
-    Wait.require(
-        "the spilled rows to be deleted",
-        GENEROUS,
-        () -> pipeline.watch("SELECT 1 FROM outbox_held WHERE state = 'spilled'").isEmpty());
-  }
-
   /** Waits for the end, and returns the JSON. */
-  public JsonNode finish(int exitCode) throws Exception {
+  private JsonNode finish(int exitCode) throws Exception {
     boolean ended = process.waitFor(2 * GENEROUS.toSeconds(), TimeUnit.SECONDS);
     assertThat(ended).as("the command has ended after:%n%s", text()).isTrue();
     assertThat(process.exitValue()).as("exit code after:%n%s", text()).isEqualTo(exitCode);
     return new ObjectMapper().readTree(out.toFile());
   }
 
-  boolean isAlive() {
-    return process.isAlive();
-  }
-
-  String text() throws IOException {
+  private String text() throws IOException {
     return Files.readString(out) + Files.readString(err);
-  }
-
-  /** Kills it, and returns when it is gone. */
-  public void kill() {
-    process.destroyForcibly().onExit().join();
   }
 
   @Override
   public void close() throws IOException {
-    kill();
+    process.destroyForcibly().onExit().join();
     Files.delete(out);
     Files.delete(err);
   }

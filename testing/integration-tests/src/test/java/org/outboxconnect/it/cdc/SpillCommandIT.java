@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
 
-/** When the command takes a slot and when it does not, and what a killed one leaves. */
+/** When the command drops a slot and when it does not, beside a connector that recreates it. */
 @Tag("extended")
 class SpillCommandIT {
 
@@ -51,7 +51,7 @@ class SpillCommandIT {
   private void takeSlotOfPausedConnector(String reader, String policy) throws Exception {
     start("paused-" + reader, connector(reader, policy));
     List<String> sender = PIPELINE.texts(READER);
-    assertThat(outcomes(SpillCommand.run(PIPELINE, 0, ""))).containsExactly("catching_up");
+    assertThat(outcomes(SpillCommand.run(PIPELINE, 0, ""))).doesNotContain(SpillCommand.DROPPED);
     assertThat(PIPELINE.texts(READER)).isEqualTo(sender);
     write(3);
     try (TopicReader topic = PIPELINE.reader(type + ".events")) {
@@ -64,90 +64,49 @@ class SpillCommandIT {
         () -> PIPELINE.rest().status(CONNECTOR).tasks().get(0).state().equals("PAUSED"));
     write(3);
 
-    assertThat(SpillCommand.takeSlot(PIPELINE, LOGIN)).isGreaterThanOrEqualTo(3);
+    SpillCommand.spill(PIPELINE, LOGIN);
 
     assertThat(PIPELINE.texts(READER)).isNotEqualTo(sender);
     resumeAndRequireEachOnce();
   }
 
   @Test
-  void should_store_and_send_nothing_twice_when_it_is_killed_before_it_confirms() throws Exception {
-    killTwice("debezium", "fail");
-  }
-
-  @Test
-  @Tag("soak")
-  void should_store_and_send_nothing_twice_after_a_kill_with_the_other_reader() throws Exception {
-    killTwice("direct", "park");
-  }
-
-  private void killTwice(String reader, String policy) throws Exception {
-    start("killed-" + reader, connector(reader, policy));
-    PIPELINE.stopConnector();
-
-    killBetweenCommitAndConfirmation();
-    write(2);
-    assertThat(SpillCommand.spill(PIPELINE)).isEqualTo(2);
-    killBetweenCommitAndConfirmation();
-
-    assertThat(spilledEvents()).hasSize(8).doesNotHaveDuplicates();
-    resumeAndRequireEachOnce();
-  }
-
-  private void killBetweenCommitAndConfirmation() throws Exception {
-    int before = spilledEvents().size();
-    write(2);
-    String end = PIPELINE.texts("SELECT pg_current_wal_flush_lsn()").get(0);
-    write(1);
-    try (SpillGate gate = new SpillGate(PIPELINE);
-        SpillCommand command = SpillCommand.start(PIPELINE, "")) {
-      gate.killBeforeConfirmation(command);
-    }
-    assertThat(spilledEvents()).hasSize(before + 3);
-    assertThat(parking.holds(Parking.isConfirmed(end))).isFalse();
-  }
-
-  @Test
-  void should_act_only_above_its_threshold_and_not_beside_another_run() throws Exception {
+  void should_act_only_above_its_threshold() throws Exception {
     start("threshold", parking.connector("outbox-cdc.json"));
     PIPELINE.stopConnector();
-    while (written <= 25) { // more than one chunk
-      parking.write("outbox_write", type, "a", ++written, 800_000);
-    }
+    write(3);
+    PIPELINE.run("SELECT pg_switch_wal()", "CHECKPOINT");
+
     assertThat(outcomes(SpillCommand.run(PIPELINE, 0, "--above auto")))
         .containsExactly("below_threshold");
     assertThat(outcomes(SpillCommand.run(PIPELINE, 0, "--above 1GB")))
         .containsExactly("below_threshold");
-    assertThat(spilledEvents()).isEmpty();
+    assertThat(PIPELINE.texts(READER)).hasSize(1);
+    assertThat(outcomes(SpillCommand.run(PIPELINE, 0, "--above 1kB")))
+        .containsExactly(SpillCommand.DROPPED);
+    assertThat(PIPELINE.texts(READER)).isEmpty();
 
-    try (SpillGate gate = new SpillGate(PIPELINE);
-        SpillCommand first = SpillCommand.start(PIPELINE, "--above 1kB")) {
-      gate.awaitArrival(first);
-      assertThat(outcomes(SpillCommand.run(PIPELINE, 0, ""))).containsExactly("busy");
-      gate.open();
-      assertThat(SpillCommand.events(first.finish(0))).isEqualTo(25);
-    }
-
-    assertThat(PIPELINE.texts("SELECT DISTINCT xmin::text FROM outbox_held")).hasSizeGreaterThan(1);
     resumeAndRequireEachOnce();
   }
 
+  /** Such a writer may delete its row at once, and then only the slot has its event. */
   @Test
-  void should_refuse_when_debeziums_own_class_has_taken_over_the_slot() throws Exception {
-    start("before-debezium", parking.connector("outbox-cdc.json"));
+  void should_refuse_when_a_login_can_insert_and_delete_by_itself() throws Exception {
+    start("direct-writer", parking.connector("outbox-cdc.json"));
     PIPELINE.stopConnector();
-    PIPELINE.run("SELECT outbox_set_relay('unknown')");
-    start("debezium", CdcPipeline.confirmingOften(PIPELINE.debeziumConnector()).named(CONNECTOR));
-    PIPELINE.stopConnector();
-    write(1);
+    PIPELINE.run("GRANT INSERT, DELETE ON outbox TO " + CdcPipeline.SERVICE);
+    try {
+      write(1);
+      PIPELINE.run("DELETE FROM outbox", "SELECT pg_switch_wal()", "CHECKPOINT");
 
-    JsonNode result = SpillCommand.run(PIPELINE, 1, "");
+      JsonNode result = SpillCommand.run(PIPELINE, 1, "");
 
-    assertThat(outcomes(result)).containsExactly("refused");
-    assertThat(result.toString()).containsIgnoringCase("retire");
-    assertThat(spilledEvents()).isEmpty();
-    resumeAndRequireEachOnce();
-    parking.awaitConfirmation();
+      assertThat(outcomes(result)).containsExactly("refused");
+      assertThat(result.toString()).contains(CdcPipeline.SERVICE);
+      resumeAndRequireEachOnce();
+    } finally {
+      PIPELINE.run("REVOKE INSERT, DELETE ON outbox FROM " + CdcPipeline.SERVICE);
+    }
   }
 
   private ConnectorFile connector(String reader, String policy) {
@@ -177,7 +136,7 @@ class SpillCommandIT {
   private void resumeAndRequireEachOnce() throws SQLException {
     write(1);
     PIPELINE.rest().resume(CONNECTOR);
-    parking.awaitHeld(0);
+    PIPELINE.awaitStreaming();
     write(1);
     try (TopicReader topic = PIPELINE.reader(type + ".events")) {
       assertThat(topic.awaitText("\"%d x".formatted(written)))
@@ -185,10 +144,5 @@ class SpillCommandIT {
           .isEqualTo(Parking.numbers(1, written));
     }
     assertThat(PIPELINE.texts("SELECT concat(possible_gap) FROM outbox_status")).containsOnly("");
-  }
-
-  private static List<String> spilledEvents() throws SQLException {
-    return PIPELINE.texts(
-        "SELECT event_id FROM outbox_held WHERE state = 'spilled' AND outbox_table = 'outbox'::regclass");
   }
 }

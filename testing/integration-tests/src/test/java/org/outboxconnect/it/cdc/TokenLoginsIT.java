@@ -166,7 +166,9 @@ class TokenLoginsIT {
     PIPELINE.rest().stop("direct");
     awaitRow("pg_replication_slots WHERE slot_name = 'direct' AND NOT active");
     write();
-    assertThat(outboxctl("spill --yes --output json" + url("direct"))).contains("\"spilled\"");
+    PIPELINE.run("SELECT pg_switch_wal()", "CHECKPOINT");
+    assertThat(outboxctl("spill --yes --output json" + url("direct")))
+        .contains('"' + SpillCommand.DROPPED + '"');
     PIPELINE.rest().resume("direct");
   }
 

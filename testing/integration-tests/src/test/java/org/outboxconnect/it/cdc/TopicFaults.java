@@ -7,7 +7,6 @@ import java.nio.file.Files;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -16,14 +15,14 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
 
 /**
- * Topics with a small size limit, and deleted topics. Both relays read one outbox at the same time:
- * CDC writes to {@code <type>.events}, and polling to {@code <type>.polled}.
+ * Topics with a small size limit, and deleted topics. The relays take turns, because each settles
+ * the rows that it sends. Polling writes to {@code <type>.polled}, and then CDC to {@code
+ * <type>.events}.
  */
 public final class TopicFaults {
 
   static final String POLLING = "outbox-polling";
   private static final String LIMIT = "max.message.bytes";
-  private static final List<String> SUFFIXES = List.of(".events", ".polled");
 
   private final CdcPipeline pipeline;
 
@@ -31,9 +30,8 @@ public final class TopicFaults {
   public TopicFaults(CdcPipeline pipeline) throws SQLException {
     this.pipeline = pipeline;
     removeRelays();
-    pipeline.run(
-        "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')",
-        "GRANT outbox_poller TO " + CdcPipeline.RELAY);
+    pipeline.createSlot();
+    pipeline.run("GRANT outbox_poller TO " + CdcPipeline.RELAY);
   }
 
   /** Leaves no connector, slot or event. */
@@ -46,6 +44,29 @@ public final class TopicFaults {
     pipeline.run("TRUNCATE outbox_parked");
   }
 
+  /** Ends the polling connector, and prepares a slot that has none of its events. */
+  void switchToCdc() throws SQLException {
+    if (pipeline.rest().get("/connectors").toString().contains(POLLING)) {
+      pipeline.stopTasks(POLLING);
+      pipeline.rest().delete(POLLING);
+    }
+    pipeline.run(
+        "SELECT pg_drop_replication_slot('outbox')",
+        "TRUNCATE outbox, outbox_parked, outbox_baselines",
+        "SELECT outbox_set_relay('unknown')");
+    pipeline.createSlot();
+  }
+
+  private interface Check {
+    void run(ConnectorFile connector, String suffix) throws Exception;
+  }
+
+  private void withEachRelay(ConnectorFile cdc, Check check) throws Exception {
+    check.run(polling(), ".polled");
+    switchToCdc();
+    check.run(cdc, ".events");
+  }
+
   ConnectorFile polling() {
     return pipeline
         .packagedConnector("outbox-polling.json")
@@ -55,86 +76,96 @@ public final class TopicFaults {
 
   /** An oversized event between two small ones stops its aggregate, until the limit is lifted. */
   public void requireOrderAroundOversizedEvent(ConnectorFile cdc) throws Exception {
-    createLimitedTopics("Large");
+    String polledId = appendAroundOversizedEvent("Large.polled");
+    pipeline.rest().create(polling());
+    try (TopicReader polled = pipeline.reader("Large.polled")) {
+      pipeline.awaitRow(
+          "SELECT 1 FROM outbox_parked WHERE state = 'parked' AND event_id = '%s'"
+              .formatted(polledId));
+      assertThat(numbers(polled, 4)).containsExactly(1, 4);
+      Wait.require(
+          "the log", CdcPipeline.GENEROUS, () -> log().contains("Parked event [" + polledId));
+      assertThat(log()).containsPattern("Parked event \\[" + polledId + ".*\\[Large.polled]");
+
+      liftLimit("Large.polled");
+      pipeline.run("SELECT outbox_release()");
+      assertThat(numbers(polled, 3)).containsExactly(1, 4, 2, 3);
+    }
+
+    switchToCdc();
+    String id = appendAroundOversizedEvent("Large.events");
+    pipeline.rest().create(CdcPipeline.failing(cdc));
+    try (TopicReader captured = pipeline.reader("Large.events")) {
+      assertThat(pipeline.awaitFailure()).contains("[" + id + "]", "[Large.events]");
+      assertThat(numbers(captured, 1)).containsExactly(1);
+
+      liftLimit("Large.events");
+      pipeline.rest().restartTask(CdcPipeline.CONNECTOR, 0);
+      assertThat(numbers(captured, 4)).containsExactly(1, 2, 3, 4);
+    }
+  }
+
+  /** Returns the ID of the oversized event. */
+  private String appendAroundOversizedEvent(String topic) throws SQLException {
+    createLimitedTopic(topic);
     append("Large", "a", 1, 1, 10);
     append("Large", "a", 2, 2, 51_000);
     append("Large", "a", 3, 3, 10);
     append("Large", "b", 4, 4, 10);
-    String id = pipeline.texts("SELECT id FROM outbox WHERE payload::text LIKE '\"2 %'").get(0);
-    pipeline.rest().create(CdcPipeline.failing(cdc));
-    pipeline.rest().create(polling());
-
-    try (TopicReader captured = pipeline.reader("Large.events");
-        TopicReader polled = pipeline.reader("Large.polled")) {
-      assertThat(pipeline.awaitFailure()).contains("[" + id + "]", "[Large.events]");
-      Wait.require(
-          "the event to be parked",
-          CdcPipeline.GENEROUS,
-          () ->
-              pipeline
-                  .watch("SELECT event_id FROM outbox_parked WHERE state = 'parked'")
-                  .contains(id));
-      assertThat(numbers(polled, 4)).containsExactly(1, 4);
-      assertThat(numbers(captured, 1)).containsExactly(1);
-      Wait.require("the log", CdcPipeline.GENEROUS, () -> log().contains("Parked event [" + id));
-      assertThat(log()).containsPattern("Parked event \\[" + id + ".*\\[Large.polled]");
-
-      liftLimits("Large");
-      pipeline.rest().restartTask(CdcPipeline.CONNECTOR, 0);
-      pipeline.run("SELECT outbox_release()");
-      assertThat(numbers(captured, 4)).containsExactly(1, 2, 3, 4);
-      assertThat(numbers(polled, 3)).containsExactly(1, 4, 2, 3);
-    }
+    return pipeline.texts("SELECT id FROM outbox WHERE payload::text LIKE '\"2 %'").get(0);
   }
 
   /** Events that fit the topic arrive, although a batch of them does not fit. */
   void requireDeliveryOfOversizedBatches(ConnectorFile cdc) throws Exception {
-    createLimitedTopics("Batch");
-    append("Batch", "a", 1, 200, 1_000);
-    // Otherwise the producer may send the records as fast as a busy worker hands them over.
-    pipeline.rest().create(cdc.with("producer.override.linger.ms", "400"));
-    pipeline.rest().create(polling().with("producer.override.linger.ms", "400"));
+    withEachRelay(
+        cdc,
+        (connector, suffix) -> {
+          createLimitedTopic("Batch" + suffix);
+          append("Batch", "a", 1, 200, 1_000);
+          // Otherwise the producer may send the records as fast as a busy worker hands them over.
+          pipeline.rest().create(connector.with("producer.override.linger.ms", "400"));
 
-    for (String suffix : SUFFIXES) {
-      try (TopicReader reader = pipeline.reader("Batch" + suffix)) {
-        assertThat(numbers(reader, 200)).isEqualTo(IntStream.rangeClosed(1, 200).boxed().toList());
-      }
-      assertThat(log()).containsPattern("Batch" + suffix + "-0, splitting and retrying");
-    }
+          try (TopicReader reader = pipeline.reader("Batch" + suffix)) {
+            assertThat(numbers(reader, 200)).isEqualTo(Parking.numbers(1, 200));
+          }
+          assertThat(log()).containsPattern("Batch" + suffix + "-0, splitting and retrying");
+        });
   }
 
   /** Connect creates the topic again, and the events of another topic arrive too. */
   void requireRecoveryFromDeletedTopic(ConnectorFile cdc) throws Exception {
-    pipeline.rest().create(cdc);
-    pipeline.rest().create(polling());
-    deleteAfterFirstEvent("Deleted");
-    append("Deleted", "a", 2, 3, 10);
-    append("Other", "a", 4, 4, 10);
+    withEachRelay(
+        cdc,
+        (connector, suffix) -> {
+          pipeline.rest().create(connector);
+          deleteAfterFirstEvent("Deleted", suffix);
+          append("Deleted", "a", 2, 3, 10);
+          append("Other", "a", 4, 4, 10);
 
-    for (String suffix : SUFFIXES) {
-      try (TopicReader deleted = pipeline.reader("Deleted" + suffix);
-          TopicReader other = pipeline.reader("Other" + suffix)) {
-        assertThat(numbers(deleted, 3)).endsWith(2, 3);
-        assertThat(numbers(other, 4)).containsExactly(4);
-      }
-    }
+          try (TopicReader deleted = pipeline.reader("Deleted" + suffix);
+              TopicReader other = pipeline.reader("Other" + suffix)) {
+            assertThat(numbers(deleted, 3)).endsWith(2, 3);
+            assertThat(numbers(other, 4)).containsExactly(4);
+          }
+        });
   }
 
   /** The producer's metadata still has the old partitions when the next events arrive. */
   void requireRecoveryFromTopicWithFewerPartitions(ConnectorFile cdc) throws Exception {
-    pipeline.rest().create(cdc);
-    pipeline.rest().create(polling());
-    SUFFIXES.forEach(suffix -> pipeline.stack().broker().createTopic("Shrunk" + suffix, 6));
-    deleteAfterFirstEvent("Shrunk");
-    createLimitedTopics("Shrunk");
-    append("Shrunk", "a", 2, 3, 10);
+    withEachRelay(
+        cdc,
+        (connector, suffix) -> {
+          pipeline.rest().create(connector);
+          pipeline.stack().broker().createTopic("Shrunk" + suffix, 6);
+          deleteAfterFirstEvent("Shrunk", suffix);
+          createLimitedTopic("Shrunk" + suffix);
+          append("Shrunk", "a", 2, 3, 10);
 
-    for (String suffix : SUFFIXES) {
-      try (TopicReader reader = pipeline.reader("Shrunk" + suffix)) {
-        assertThat(numbers(reader, 3)).endsWith(2, 3);
-      }
-      assertThat(log()).contains("[Shrunk" + suffix + "] was recreated with fewer partitions");
-    }
+          try (TopicReader reader = pipeline.reader("Shrunk" + suffix)) {
+            assertThat(numbers(reader, 3)).endsWith(2, 3);
+          }
+          assertThat(log()).contains("[Shrunk" + suffix + "] was recreated with fewer partitions");
+        });
   }
 
   /**
@@ -142,25 +173,28 @@ public final class TopicFaults {
    * restart loses nothing. Polling holds the topic, and resumes by itself.
    */
   void requireFailureThatNamesMissingTopic(ConnectorFile cdc) throws Exception {
-    createLimitedTopics("Missing");
     pipeline.stack().broker().createTopic("__debezium-heartbeat.missing", 1);
-    pipeline
-        .rest()
-        .create(withoutTopicCreation(CdcPipeline.failing(cdc).with("topic.prefix", "missing")));
-    pipeline.rest().create(withoutTopicCreation(polling()));
-    deleteAfterFirstEvent("Missing");
-    append("Missing", "a", 2, 3, 10);
+    withEachRelay(
+        CdcPipeline.failing(cdc).with("topic.prefix", "missing"),
+        (connector, suffix) -> {
+          createLimitedTopic("Missing" + suffix);
+          pipeline.rest().create(withoutTopicCreation(connector));
+          deleteAfterFirstEvent("Missing", suffix);
+          append("Missing", "a", 2, 3, 10);
 
-    assertThat(pipeline.awaitFailure()).contains("Missing.events", "does not exist");
-    pipeline.awaitStatus("last_publish_error ~ 'Cannot send to.*Missing.polled.*does not exist'");
-
-    createLimitedTopics("Missing");
-    pipeline.rest().restart(CdcPipeline.CONNECTOR);
-    for (String suffix : SUFFIXES) {
-      try (TopicReader reader = pipeline.reader("Missing" + suffix)) {
-        assertThat(numbers(reader, 3)).endsWith(2, 3);
-      }
-    }
+          if (connector.name().equals(POLLING)) {
+            pipeline.awaitStatus(
+                "last_publish_error ~ 'Cannot send to.*Missing.polled.*does not exist'");
+            createLimitedTopic("Missing" + suffix);
+          } else {
+            assertThat(pipeline.awaitFailure()).contains("Missing.events", "does not exist");
+            createLimitedTopic("Missing" + suffix);
+            pipeline.rest().restart(CdcPipeline.CONNECTOR);
+          }
+          try (TopicReader reader = pipeline.reader("Missing" + suffix)) {
+            assertThat(numbers(reader, 3)).endsWith(2, 3);
+          }
+        });
   }
 
   static ConnectorFile withoutTopicCreation(ConnectorFile connector) {
@@ -171,46 +205,35 @@ public final class TopicFaults {
     return result;
   }
 
-  private void deleteAfterFirstEvent(String type) throws Exception {
+  private void deleteAfterFirstEvent(String type, String suffix) throws Exception {
     append(type, "a", 1, 1, 10);
-    List<String> topics = SUFFIXES.stream().map(suffix -> type + suffix).toList();
-    for (String topic : topics) {
-      try (TopicReader reader = pipeline.reader(topic)) {
-        reader.await(1);
-      }
+    String topic = type + suffix;
+    try (TopicReader reader = pipeline.reader(topic)) {
+      reader.await(1);
     }
     try (Admin admin = admin()) {
-      admin.deleteTopics(topics).all().get();
+      admin.deleteTopics(List.of(topic)).all().get();
       Wait.require(
-          "the topics to be deleted",
+          "the topic to be deleted",
           CdcPipeline.GENEROUS,
-          () -> admin.listTopics().names().get().stream().noneMatch(topics::contains));
+          () -> !admin.listTopics().names().get().contains(topic));
     }
   }
 
-  private void createLimitedTopics(String type) {
-    SUFFIXES.forEach(
-        suffix -> pipeline.stack().broker().createTopic(type + suffix, 1, Map.of(LIMIT, "20000")));
+  private void createLimitedTopic(String topic) {
+    pipeline.stack().broker().createTopic(topic, 1, Map.of(LIMIT, "20000"));
   }
 
-  private void liftLimits(String type) throws Exception {
+  private void liftLimit(String name) throws Exception {
     AlterConfigOp lift = new AlterConfigOp(new ConfigEntry(LIMIT, ""), AlterConfigOp.OpType.DELETE);
+    ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, name);
     try (Admin admin = admin()) {
-      for (String suffix : SUFFIXES) {
-        ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, type + suffix);
-        admin.incrementalAlterConfigs(Map.of(topic, List.of(lift))).all().get();
-        Wait.require(
-            "the broker to apply the limit",
-            CdcPipeline.GENEROUS,
-            () ->
-                admin
-                    .describeConfigs(List.of(topic))
-                    .all()
-                    .get()
-                    .get(topic)
-                    .get(LIMIT)
-                    .isDefault());
-      }
+      admin.incrementalAlterConfigs(Map.of(topic, List.of(lift))).all().get();
+      Wait.require(
+          "the broker to apply the limit",
+          CdcPipeline.GENEROUS,
+          () ->
+              admin.describeConfigs(List.of(topic)).all().get().get(topic).get(LIMIT).isDefault());
     }
   }
 

@@ -56,7 +56,7 @@ class TwoServicesIT {
           .containsExactlyElementsOf(
               IntStream.range(0, EVENTS).mapToObj(Integer::toString).toList());
       assertThat(PIPELINE.rest().status(service.name()).running()).isTrue();
-      assertThat(PIPELINE.texts("SELECT id FROM " + service.name() + "_outbox")).isEmpty();
+      PIPELINE.awaitEmpty(service.name() + "_outbox");
     }
   }
 

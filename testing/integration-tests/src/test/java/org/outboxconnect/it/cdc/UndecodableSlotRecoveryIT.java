@@ -1,8 +1,9 @@
 package org.outboxconnect.it.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.outboxconnect.it.cdc.CdcPipeline.CONNECTOR;
 
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -10,11 +11,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxEvent;
-import org.outboxconnect.schema.SchemaScripts;
-import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.testing.RequiredTool;
 
-/** Slot recovery on PostgreSQL 17 while OutboxCdcSource is not stopped, but has failed. */
+/**
+ * Up to PostgreSQL 17, a slot cannot pass a change from before its publication existed. The
+ * connector replaces such a slot.
+ */
 @Tag("extended")
 @RequiredTool("psql")
 class UndecodableSlotRecoveryIT {
@@ -24,26 +26,29 @@ class UndecodableSlotRecoveryIT {
   @Test
   void should_deliver_every_event_in_order_after_the_publication_was_recreated() throws Exception {
     PIPELINE.create(CdcPipeline.confirmingOften(PIPELINE.quickConnector()));
-    try (TopicReader reader = PIPELINE.reader("order.events");
-        Connection superuser = PIPELINE.superuser()) {
+    try (TopicReader reader = PIPELINE.reader("order.events")) {
       write(0, 1);
       reader.await(1);
+      PIPELINE.stopConnector();
       PIPELINE.run("DROP PUBLICATION outbox");
       write(1, 6);
-      SchemaScripts.ADMIN.apply(superuser);
+      ReadmeCommands.run(PIPELINE, "psql -v ON_ERROR_STOP=1 -f schema/admin/2_publication.sql");
       write(6, 11);
-      Wait.require(
-          "the task to fail on the undecodable slot",
-          CdcPipeline.GENEROUS,
-          () -> PIPELINE.rest().status(CdcPipeline.CONNECTOR).traces().contains("undecodable"));
+      assertThatThrownBy(
+              () ->
+                  PIPELINE.run(
+                      "SELECT pg_logical_slot_peek_binary_changes('outbox', NULL, NULL, 'proto_version', '1', 'publication_names', 'outbox')"))
+          .hasMessageContaining("does not exist");
 
-      ReadmeCommands.recoverSlot(PIPELINE);
+      PIPELINE.rest().resume(CONNECTOR);
+      reader.awaitText("10");
       write(11, 12);
 
       assertThat(reader.awaitText("11").stream().map(TopicReader::value).distinct())
           .isEqualTo(IntStream.range(0, 12).mapToObj(Integer::toString).toList());
-      assertThat(PIPELINE.texts("SELECT possible_gap IS NOT NULL FROM outbox_status"))
-          .containsExactly("t");
+      String end = PIPELINE.texts("SELECT pg_current_wal_insert_lsn()").get(0);
+      PIPELINE.awaitRow("SELECT 1 WHERE " + Parking.isConfirmed(end));
+      PIPELINE.awaitStatus("problem IS NULL AND possible_gap IS NULL");
     }
   }
 

@@ -35,7 +35,7 @@ class BrokerFailoverIT {
   @Test
   void should_deliver_everything_in_order_with_cdc() throws Exception {
     PIPELINE.removeRelay();
-    PIPELINE.run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+    PIPELINE.createSlot();
     PIPELINE.createConnector();
     killEachBroker("cdc", List.of(OutboxMode.TRANSIENT, OutboxMode.RETAINED));
   }

@@ -39,7 +39,7 @@ class CatchUpIT {
   private volatile boolean isWriting = true;
 
   @Test
-  void should_catch_up_and_delete_every_copy() throws Exception {
+  void should_catch_up_and_delete_every_row() throws Exception {
     PIPELINE.stack().broker().createTopic(TOPIC, 1);
     limitProducer(150_000);
     PIPELINE.reconfigure(PIPELINE.packagedConnector());
@@ -52,31 +52,28 @@ class CatchUpIT {
         PIPELINE.stopConnector();
         long end = written.get() + (long) (drainRate / 2 * OUTAGE.toSeconds());
         Wait.require("the outage to end", OUTAGE.multipliedBy(2), () -> written.get() >= end);
-        long copies = Long.parseLong(PIPELINE.texts("SELECT count(*) FROM outbox_copies").get(0));
-        assertThat(copies).isPositive();
+        long backlog = Long.parseLong(PIPELINE.texts("SELECT count(*) FROM outbox").get(0));
+        assertThat(backlog).isPositive();
 
         long start = System.nanoTime();
         PIPELINE.rest().resume(CdcPipeline.CONNECTOR);
         Wait.require(
-            "the copies to be deleted",
+            "the relay to catch up",
             OUTAGE.multipliedBy(2).plus(GENEROUS),
             () ->
                 PIPELINE
-                    .watch(
-                        "SELECT 1 FROM outbox_copies_since('outbox') AS since WHERE since IS NOT NULL")
+                    .watch("SELECT 1 FROM outbox WHERE created_at < now() - interval '10s' LIMIT 1")
                     .isEmpty());
         System.out.printf(
-            "[outage] drain %.0f events/s, %d copies, all deleted after %d s%n",
-            drainRate, copies, Duration.ofNanos(System.nanoTime() - start).toSeconds());
+            "[outage] drain %.0f events/s, %d rows, caught up after %d s%n",
+            drainRate, backlog, Duration.ofNanos(System.nanoTime() - start).toSeconds());
       } finally {
         isWriting = false;
         writer.join();
       }
       Wait.require("every event", GENEROUS, () -> topic.sum() >= written.get());
-      assertThat(
-              PIPELINE.texts(
-                  "SELECT concat(possible_gap, nullif(fallback_rows, 0)) FROM outbox_status"))
-          .containsExactly("");
+      PIPELINE.awaitEmpty("outbox");
+      assertThat(PIPELINE.possibleGap()).isEmpty();
     }
   }
 

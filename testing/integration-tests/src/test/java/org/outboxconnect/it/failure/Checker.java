@@ -6,10 +6,8 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import org.outboxconnect.it.failure.Difference.Kind;
@@ -53,12 +51,9 @@ public final class Checker {
         .flatMap(id -> difference(Kind.MARKED_UNDELIVERED, "%s has no record".formatted(id)));
   }
 
-  /** How many excused events are missing, by reason. */
-  Map<Excuse.Reason, Long> losses(List<Seen> records) {
-    return missing(records).stream()
-        .map(event -> excused.get(event.id()))
-        .filter(Objects::nonNull)
-        .collect(Collectors.groupingBy(Excuse::reason, TreeMap::new, Collectors.counting()));
+  /** How many excused events are missing. */
+  long losses(List<Seen> records) {
+    return missing(records).stream().filter(event -> excused.containsKey(event.id())).count();
   }
 
   /** What is wrong with the effects, if anything; the number of them by event. */

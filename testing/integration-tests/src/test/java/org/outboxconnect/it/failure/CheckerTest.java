@@ -137,10 +137,10 @@ class CheckerTest {
   @Test
   void should_allow_an_excused_loss_only_if_a_gap_was_reported() {
     records.removeIf(record -> record.id().equals(cart.get(1).id()));
-    ledger.excuse(Set.of(cart.get(1).id(), cart.get(2).id()), excuse("the slot was dropped"));
+    ledger.excuse(Set.of(cart.get(1).id(), cart.get(2).id()), excuse("the server was promoted"));
     ledger.excuse(Set.of(order.get(0).id()), excuse(""));
     assertThat(checker().delivery(records)).isEmpty();
-    assertThat(checker().losses(records)).isEqualTo(Map.of(Excuse.Reason.SLOT_LOST, 1L));
+    assertThat(checker().losses(records)).isEqualTo(1);
 
     records.removeIf(record -> record.id().equals(order.get(0).id()));
     assertFound(Kind.LOST_UNREPORTED, order.get(0).id().toString());
@@ -150,14 +150,11 @@ class CheckerTest {
   }
 
   @Test
-  void should_exempt_only_resent_events_from_the_order() {
-    ledger.resent(Set.of(cart.get(0).id()));
-    ledger.excuse(Set.of(cart.get(1).id()), excuse("the slot was dropped"));
-    Collections.rotate(records.subList(0, 3), -1);
-    assertThat(checker().delivery(records)).isEmpty();
-
+  void should_not_exempt_excused_events_from_the_order() {
+    ledger.excuse(Set.of(cart.get(1).id()), excuse("the server was promoted"));
     Collections.swap(records, 0, 1);
-    assertFound(Kind.REORDERED, "is " + cart.get(2).id());
+
+    assertFound(Kind.REORDERED, "is " + cart.get(1).id());
   }
 
   @Test
@@ -172,7 +169,7 @@ class CheckerTest {
   }
 
   private static Excuse excuse(String gap) {
-    return new Excuse(Excuse.Reason.SLOT_LOST, gap);
+    return new Excuse(gap);
   }
 
   private void assertFound(Kind kind, String text) {

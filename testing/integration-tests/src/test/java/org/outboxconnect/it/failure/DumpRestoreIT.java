@@ -45,25 +45,22 @@ class DumpRestoreIT {
     try (TopicReader reader = PIPELINE.reader("Order.events")) {
       write(OutboxMode.TRANSIENT, 5);
       reader.await(5);
+      PIPELINE.awaitEmpty("outbox");
       PIPELINE.stack().databaseProxy().cut();
       await("SELECT 1 FROM pg_replication_slots WHERE NOT active");
       write(OutboxMode.RETAINED, 5);
+      write(OutboxMode.TRANSIENT, 5);
 
       ReadmeCommands.run(PIPELINE, DUMP_AND_RESTORE.formatted(folder.resolve("dump.sql")));
       assertThat(PIPELINE.texts("SELECT 1 FROM pg_replication_slots")).isEmpty();
       PIPELINE.stack().databaseProxy().restore();
       write(OutboxMode.TRANSIENT, 25);
-      ReadmeCommands.run(
-          PIPELINE,
-          "psql -v ON_ERROR_STOP=1 -f schema/recovery/repair_slot.sql"
-              + " -f schema/admin/2_publication.sql -f schema/admin/3_slot.sql");
-      await("SELECT 1 FROM outbox_status WHERE fallback_rows = 0 AND problem ~ 'Resend'");
-      ReadmeCommands.run(PIPELINE, "psql -v ON_ERROR_STOP=1 -f schema/recovery/resend.sql");
 
       assertThat(reader.await(written.size()))
           .extracting(record -> TopicReader.header(record, "eventId"))
-          .containsExactlyInAnyOrderElementsOf(written);
-      await("SELECT 1 FROM outbox_status WHERE problem IS NULL AND possible_gap IS NOT NULL");
+          .containsExactlyElementsOf(written);
+      PIPELINE.awaitStreaming();
+      PIPELINE.awaitStatus("problem IS NULL");
     }
   }
 

@@ -85,7 +85,7 @@ class ExactlyOnceKillsIT {
   private static void killAndRead(String type, int least, int most, int hitsNeeded)
       throws Exception {
     PIPELINE.removeRelay();
-    PIPELINE.run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+    PIPELINE.createSlot();
     String topic = type + ".events";
     PIPELINE.stack().broker().createTopic(topic, 1);
     PIPELINE.create(PIPELINE.packagedConnector("outbox-cdc-exactly-once.json"));

@@ -1,19 +1,9 @@
 package org.outboxconnect.it.failure;
 
 /**
- * Why a committed event may be missing.
+ * Allows the event of a commit that a restore or promotion has undone to be missing. That is the
+ * only exception in {@code docs/guarantees.md}.
  *
  * @param reportedGap what {@code outbox_status.possible_gap} showed afterwards; empty if nothing
  */
-public record Excuse(Reason reason, String reportedGap) {
-
-  /** The exceptions in {@code docs/guarantees.md}. */
-  public enum Reason {
-    /** A restore or promotion has undone the commit. */
-    COMMIT_UNDONE,
-    /** A transient event was undelivered when its slot was dropped or invalidated. */
-    SLOT_LOST,
-    /** A transient event was written while the publication changed. */
-    PUBLICATION_RACE
-  }
-}
+public record Excuse(String reportedGap) {}

@@ -91,11 +91,6 @@ public final class Ledger {
     ids.forEach(id -> excused.putIfAbsent(id, excuse));
   }
 
-  /** These were resent by hand, so they may arrive after later events. */
-  synchronized void resent(Set<UUID> ids) {
-    unordered.addAll(ids);
-  }
-
   /** The events that have to arrive. */
   synchronized Set<UUID> expected() {
     return committed.stream()

@@ -4,19 +4,15 @@ import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.it.cdc.CdcPipeline.GENEROUS;
 
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.IntStream;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -25,7 +21,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.it.cdc.SpillCommand;
 import org.outboxconnect.it.cdc.TopicReader;
-import org.outboxconnect.it.polling.Tools;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 
@@ -44,97 +39,58 @@ class LongRelayOutageIT {
 
   private final WalFlood flood = new WalFlood(PIPELINE, 64, 112);
 
-  /** When each event was written; its index is its payload. */
-  private final List<Instant> written = new CopyOnWriteArrayList<>();
+  /** How many events have been written. The payload of each is its number. */
+  private final AtomicInteger written = new AtomicInteger();
 
   private String type;
   private PostgresServer standby;
-  private Instant outage;
   private volatile boolean isWriting = true;
 
   @Test
   @Tag("ci")
-  void should_lose_nothing_without_a_worker_when_every_event_is_copied() throws Exception {
-    copyEveryEvent(Stopped.WORKER);
+  void should_lose_nothing_when_the_slot_is_invalidated_without_a_worker() throws Exception {
+    survive(Stopped.WORKER, this::loseSlot);
   }
 
   @ParameterizedTest
   @Tag("extended")
   @EnumSource(names = {"KAFKA", "STANDBY"})
-  void should_lose_nothing_when_every_event_is_copied(Stopped stopped) throws Exception {
-    copyEveryEvent(stopped);
+  void should_lose_nothing_when_the_slot_is_invalidated(Stopped stopped) throws Exception {
+    survive(stopped, this::loseSlot);
   }
 
-  private void copyEveryEvent(Stopped stopped) throws Exception {
-    assertThat(missingAfter(stopped, "0s", this::loseSlot)).isEmpty();
-    assertThat(gap()).isEmpty();
-  }
-
-  @ParameterizedTest
+  /** {@link SpillFaultsIT} has the outage of Kafka. */
+  @Test
   @Tag("extended")
-  @EnumSource
-  void should_lose_nothing_when_spill_is_scheduled(Stopped stopped) throws Exception {
-    Incident spilled =
+  void should_lose_nothing_when_a_scheduled_spill_drops_the_slot() throws Exception {
+    survive(
+        Stopped.WORKER,
         () -> {
-          flood.run(this::spillUnlessLost);
-          assertThat(flood.walStatus().equals("lost")).isEqualTo(stopped == Stopped.STANDBY);
-        };
-
-    assertThat(missingAfter(stopped, "default", spilled)).isEmpty();
-    assertThat(gap()).isEmpty();
-  }
-
-  @ParameterizedTest
-  @Tag("extended")
-  @EnumSource
-  void should_lose_only_the_first_35_seconds_by_default_and_report_them(Stopped stopped)
-      throws Exception {
-    Incident late =
-        () -> {
-          await("SELECT count(*) > 100 FROM outbox_copies");
-          loseSlot();
-        };
-
-    List<Instant> missing = missingAfter(stopped, "default", late);
-
-    Matcher period = Pattern.compile("between (\\S+) and (\\S+)\\)").matcher(gap());
-    assertThat(period.find()).as(gap()).isTrue();
-    Instant end = Instant.parse(period.group(2));
-    assertThat(end).isBefore(outage.plusSeconds(35));
-    assertThat(missing)
-        .allSatisfy(time -> assertThat(time).isBetween(Instant.parse(period.group(1)), end));
-    // A worker without a broker may still have them in memory.
-    assertThat(missing.isEmpty() && stopped != Stopped.KAFKA).isFalse();
+          flood.run(() -> SpillCommand.run(PIPELINE, 0, "--above auto --wait 1s"));
+          assertThat(flood.walStatus()).isEmpty();
+        });
   }
 
   private interface Incident {
     void run() throws Exception;
   }
 
-  /** Returns when the missing events were written, after checking the order of the others. */
-  private List<Instant> missingAfter(Stopped stopped, String copyAfter, Incident incident)
-      throws Exception {
-    type = "%s-%s-%d".formatted(stopped, copyAfter, System.nanoTime());
+  private void survive(Stopped stopped, Incident incident) throws Exception {
+    type = "%s-%d".formatted(stopped, System.nanoTime());
     PIPELINE.stack().broker().createTopic(type + ".events", 1);
-    PIPELINE.reconfigure(
-        PIPELINE
-            .packagedConnector("outbox-cdc-wal-message.json")
-            .with("heartbeat.interval.ms", "1000"));
-    outboxctl("install --yes --copy-after " + copyAfter);
+    PIPELINE.reconfigure(PIPELINE.packagedConnector());
+    PIPELINE.awaitStreaming();
     if (stopped == Stopped.STANDBY) {
       standby = PIPELINE.stack().postgres().startStandby();
       PIPELINE.stack().postgres().holdFailoverSlotsFor(standby);
     }
-    String start = PIPELINE.texts("SELECT now()").get(0);
-    await(
-        "SELECT acknowledged_at > greatest('%s', enabled_at) FROM outbox_copying".formatted(start));
-    PIPELINE.run("SELECT outbox_clear_gap()");
+
     CompletableFuture<Void> writer =
         CompletableFuture.runAsync(this::write, work -> new Thread(work).start());
     try {
-      Wait.require("some events", GENEROUS, () -> written.size() > 20);
+      Wait.require("some events", GENEROUS, () -> written.get() > 20);
       stop(stopped);
-      outage = Instant.now();
+
       incident.run();
       if (stopped == Stopped.STANDBY) {
         PIPELINE.stack().postgres().set("synchronized_standby_slots", "");
@@ -142,25 +98,15 @@ class LongRelayOutageIT {
         PIPELINE.run(
             "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_type = 'physical'");
       }
-      if (flood.walStatus().equals("lost")) {
-        outboxctl("recover --yes");
-      }
       start(stopped);
-      await(
-          "SELECT NOT EXISTS (SELECT FROM outbox_fallback) AND NOT EXISTS (SELECT FROM outbox_held)");
+      PIPELINE.awaitStreaming();
     } finally {
       isWriting = false;
       writer.join();
     }
-    List<Instant> missing = missing();
-    Wait.require(
-        "the copies to be deleted",
-        GENEROUS,
-        () ->
-            PIPELINE
-                .watch("SELECT 1 FROM pg_log_standby_snapshot(), outbox_copies LIMIT 1")
-                .isEmpty());
-    return missing;
+    requireAllInOrder();
+    PIPELINE.awaitEmpty("outbox");
+    assertThat(PIPELINE.possibleGap()).isEmpty();
   }
 
   private void stop(Stopped stopped) {
@@ -184,12 +130,11 @@ class LongRelayOutageIT {
         Statement statement = service.createStatement()) {
       service.setAutoCommit(true);
       while (isWriting) {
-        int number = written.size();
-        Instant now = Instant.now();
+        int number = written.get();
         statement.execute(
             "SELECT outbox_%s('%s', 'k%d', 'Made', '%d')"
                 .formatted(number % 3 == 0 ? "emit" : "write", type, number % KEYS, number));
-        written.add(now);
+        written.incrementAndGet();
         statement.execute("SELECT pg_sleep(0.02)");
       }
     } catch (SQLException e) {
@@ -197,20 +142,16 @@ class LongRelayOutageIT {
     }
   }
 
+  /** A running connector may replace the slot at once, so only the server's log is sure to tell. */
   private void loseSlot() throws Exception {
+    Path log = PIPELINE.stack().postgres().logFile();
+    String invalidation = "invalidating obsolete replication slot \"outbox\"";
+    long before = WorkerLog.count(log, invalidation);
     flood.run(() -> {});
-    assertThat(flood.walStatus()).isEqualTo("lost");
+    assertThat(WorkerLog.count(log, invalidation)).isGreaterThan(before);
   }
 
-  private void spillUnlessLost() throws Exception {
-    if (!flood.walStatus().equals("lost")) {
-      try (SpillCommand command = SpillCommand.start(PIPELINE, "--above auto --wait 1s")) {
-        command.finish(0);
-      }
-    }
-  }
-
-  private List<Instant> missing() throws SQLException {
+  private void requireAllInOrder() throws SQLException {
     PIPELINE.run("SELECT outbox_write('%s', 'last', 'Made', '-1')".formatted(type));
     try (TopicReader topic = PIPELINE.reader(type + ".events")) {
       Set<Integer> arrived = new HashSet<>();
@@ -221,36 +162,7 @@ class LongRelayOutageIT {
               .toList();
       assertThat(firsts.stream().collect(groupingBy(number -> number % KEYS)).values())
           .allSatisfy(ofKey -> assertThat(ofKey).isSorted());
-      List<Instant> missing =
-          IntStream.range(0, written.size())
-              .filter(n -> !arrived.contains(n))
-              .mapToObj(written::get)
-              .toList();
-      System.out.printf(
-          "[outage] %s: %d written, %d missing, the last after %s; %s%n",
-          type,
-          written.size(),
-          missing.size(),
-          missing.isEmpty() ? "-" : Duration.between(outage, missing.get(missing.size() - 1)),
-          gap());
-      return missing;
+      assertThat(firsts).hasSize(written.get());
     }
-  }
-
-  private static String gap() throws SQLException {
-    return PIPELINE.texts("SELECT concat(possible_gap) FROM outbox_status").get(0);
-  }
-
-  private static void await(String query) {
-    Wait.require(query, GENEROUS.multipliedBy(2), () -> PIPELINE.watch(query).contains("t"));
-  }
-
-  private static void outboxctl(String arguments) throws Exception {
-    PostgresServer server = PIPELINE.stack().postgres();
-    Tools.run(
-        0,
-        Tools.OUTBOXCTL,
-        "%s --url postgres://%s:%s@%s:%d/shop"
-            .formatted(arguments, server.user(), server.password(), server.host(), server.port()));
   }
 }

@@ -47,7 +47,7 @@ final class MixedSoak {
     pipeline.create(Operator.connector(pipeline, Operator.DEFAULT_PRESET));
     long begin = System.nanoTime();
     Map<String, Integer> struck = new TreeMap<>();
-    Map<Excuse.Reason, Long> losses = new TreeMap<>();
+    long losses = 0;
     long events = 0;
     int left = faults;
     for (long seed = Plan.seedOr(1000) + half; left > 0; seed += 2) {
@@ -56,7 +56,7 @@ final class MixedSoak {
       Outcome outcome = Scenario.run(pipeline, "soak-" + seed, plan);
       assertThat(outcome.rolledBack()).isPositive();
       plan.strikes().forEach(strike -> struck.merge(strike.fault().title(), 1, Integer::sum));
-      outcome.losses().forEach((reason, count) -> losses.merge(reason, count, Long::sum));
+      losses += outcome.losses();
       events += outcome.committed();
       left -= plan.strikes().size();
     }

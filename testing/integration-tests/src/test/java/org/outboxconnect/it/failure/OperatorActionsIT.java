@@ -21,9 +21,8 @@ class OperatorActionsIT {
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(Operator::stack);
 
   @Test
-  void should_lose_no_event_silently() throws Exception {
+  void should_lose_no_event_whose_commit_remains() throws Exception {
     List<Fault> faults = new ArrayList<>(List.of(OperatorAction.values()));
-    faults.add(OperatorAction.PRESET_CHANGED); // and back
     faults.add(new Rewind(Source.STANDBY, Reconnect.WAL_BEHIND));
     faults.add(new Rewind(Source.COPY_WITH_SLOT, Reconnect.WAL_AHEAD));
     faults.add(new Rewind(Source.COPY_WITHOUT_SLOT, Reconnect.NEW_ADDRESS));
@@ -31,8 +30,6 @@ class OperatorActionsIT {
     Scenario.prepare(PIPELINE);
     PIPELINE.create(Operator.connector(PIPELINE, Operator.DEFAULT_PRESET));
 
-    Outcome outcome = Scenario.run(PIPELINE, "actions", plan);
-
-    assertThat(outcome.losses()).containsKey(Excuse.Reason.SLOT_LOST);
+    assertThat(Scenario.run(PIPELINE, "actions", plan).rolledBack()).isPositive();
   }
 }

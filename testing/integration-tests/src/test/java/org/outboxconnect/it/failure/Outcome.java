@@ -1,7 +1,6 @@
 package org.outboxconnect.it.failure;
 
 import java.time.Duration;
-import java.util.Map;
 
 /**
  * What a scenario came to, after nothing was found wrong.
@@ -14,9 +13,4 @@ import java.util.Map;
  * @param losses excused events that did not arrive
  */
 record Outcome(
-    int committed,
-    int rolledBack,
-    int repeats,
-    int inDoubt,
-    Duration silence,
-    Map<Excuse.Reason, Long> losses) {}
+    int committed, int rolledBack, int repeats, int inDoubt, Duration silence, long losses) {}

@@ -166,7 +166,7 @@ record Parked(Cause cause, Crash crash, Phase phase) implements Fault {
     }
   }
 
-  static void awaitBlockedRelay(CdcPipeline pipeline) {
+  private static void awaitBlockedRelay(CdcPipeline pipeline) {
     await(
         pipeline,
         "EXISTS (SELECT FROM pg_stat_activity WHERE usename = '%s' AND wait_event = 'transactionid')"

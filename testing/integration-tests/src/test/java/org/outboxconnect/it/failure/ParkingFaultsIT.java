@@ -56,7 +56,7 @@ class ParkingFaultsIT {
 
   private static void run(String name, String reader, Fault... faults) throws Exception {
     PIPELINE.reconfigure(
-        Operator.connector(PIPELINE, "outbox-cdc-wal-message.json").with("reader", reader));
+        Operator.connector(PIPELINE, Operator.DEFAULT_PRESET).with("reader", reader));
     Plan plan = Plan.of(Plan.seedOr(11), List.of(OutboxMode.values()), faults);
 
     assertThat(Scenario.run(PIPELINE, name + "-" + reader, plan).rolledBack()).isPositive();

@@ -2,22 +2,19 @@ package org.outboxconnect.it.failure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
 import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.it.cdc.ReadmeCommands;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.stack.connect.ConnectorStatus;
 import org.outboxconnect.stack.process.Wait;
 
-/** One relay takes over from the other, by the commands of docs/operations/switching-relays.md. */
+/** One relay takes over from the other, by the steps of docs/operations/switching-relays.md. */
 abstract sealed class RelayChange implements Fault {
 
   static final String POLLING = "outbox-polling";
 
-  private static final String PAGE = "switching-relays.md";
-
-  /** Events that are committed while both relays see them, or neither runs. */
-  private static final int MEANWHILE = 500;
+  /** Events that are committed while neither relay runs. */
+  static final int MEANWHILE = 500;
 
   /** Starts a polling relay, or stops the one that it has started. */
   interface PollingHost {
@@ -53,15 +50,9 @@ abstract sealed class RelayChange implements Fault {
   }
 
   final PollingHost host;
-  private int mostRepeats;
 
   RelayChange(PollingHost host) {
     this.host = host;
-  }
-
-  /** How many events can have come twice because of the change, once it has been made. */
-  int mostRepeats() {
-    return mostRepeats;
   }
 
   static final class ToCdc extends RelayChange {
@@ -78,17 +69,12 @@ abstract sealed class RelayChange implements Fault {
     @Override
     public String strike(Scenario scenario) throws Exception {
       CdcPipeline pipeline = scenario.pipeline();
-      List<String> commands = ReadmeCommands.of(PAGE, "## From polling to CDC");
-      assertThat(commands).hasSize(3);
-      int before = scenario.committed();
-      ReadmeCommands.run(pipeline, commands.get(0));
-      scenario.awaitCommits(MEANWHILE);
-      ReadmeCommands.run(pipeline, commands.get(1));
       host.stop(pipeline);
-      ReadmeCommands.run(pipeline, commands.get(2));
-      int most = scenario.committed() - before;
-      pipeline.createConnector();
-      return takeOver(scenario, most);
+      scenario.awaitCommits(MEANWHILE);
+      toCdc(pipeline, pipeline::createConnector);
+      scenario.awaitArrival();
+      pipeline.awaitStreaming();
+      return "CDC has delivered what polling left";
     }
   }
 
@@ -108,14 +94,12 @@ abstract sealed class RelayChange implements Fault {
       CdcPipeline pipeline = scenario.pipeline();
       end(pipeline, CdcPipeline.CONNECTOR);
       scenario.awaitCommits(MEANWHILE);
-      ReadmeCommands.run(pipeline, ReadmeCommands.of(PAGE, "## From CDC to polling").get(0));
-      assertThat(pipeline.texts("SELECT 1 FROM outbox WHERE position < 0"))
-          .as("copied events")
+      assertThat(pipeline.texts("SELECT 1 FROM outbox WHERE transient"))
+          .as("transient rows")
           .isNotEmpty();
-      String unmarked =
-          pipeline.texts("SELECT count(*) FROM outbox WHERE published_at IS NULL").get(0);
-      host.start(pipeline);
-      return takeOver(scenario, Integer.parseInt(unmarked));
+      toPolling(pipeline, host);
+      scenario.awaitArrival();
+      return "polling has delivered what CDC left";
     }
   }
 
@@ -132,10 +116,20 @@ abstract sealed class RelayChange implements Fault {
     pipeline.rest().delete(connector);
   }
 
-  String takeOver(Scenario scenario, int most) throws Exception {
-    mostRepeats = most;
+  /** The steps after the CDC connector has stopped. */
+  static void toPolling(CdcPipeline pipeline, PollingHost host) throws Exception {
+    pipeline.run(
+        "GRANT outbox_poller TO " + CdcPipeline.RELAY, "SELECT outbox_set_relay('switching')");
+    host.start(pipeline);
+    pipeline.run("SELECT outbox_set_relay('polling')");
+    ReadmeCommands.outboxctl(pipeline, "drop-slot");
+  }
 
-    scenario.awaitArrival();
-    return "at most %d events come twice".formatted(most);
+  /** The steps after the polling relay has stopped. */
+  static void toCdc(CdcPipeline pipeline, Runnable startConnector) throws Exception {
+    pipeline.run("SELECT outbox_set_relay('switching')");
+    pipeline.createSlot();
+    startConnector.run();
+    pipeline.run("SELECT outbox_set_relay('cdc')");
   }
 }

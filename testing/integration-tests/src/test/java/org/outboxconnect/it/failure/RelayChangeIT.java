@@ -10,12 +10,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.it.cdc.CdcPipeline;
-import org.outboxconnect.testing.RequiredTool;
 
 /** From polling to CDC and back while services write: no consumer notices but for repeats. */
 @Tag("extended")
 @Timeout(600)
-@RequiredTool("psql")
 class RelayChangeIT {
 
   @Nested
@@ -57,8 +55,7 @@ class RelayChangeIT {
             Plan.of(Plan.seedOr(3), List.of(OutboxMode.values()), toCdc, toPolling));
 
     host.stop(pipeline);
-    assertThat(outcome.repeats())
-        .isPositive()
-        .isLessThanOrEqualTo(toCdc.mostRepeats() + toPolling.mostRepeats());
+    // Only the events that a relay had in flight when it stopped can arrive twice.
+    assertThat(outcome.repeats()).isLessThan(RelayChange.MEANWHILE);
   }
 }

@@ -114,14 +114,10 @@ record Rewind(Source source, Reconnect reconnect) implements Fault {
     if (reconnect != Reconnect.NEW_ADDRESS) {
       proxy.restore();
     }
-    if (!source.hasSlot) {
-      operator.awaitProblem("does not exist");
-      operator.repairSlot();
-    }
-    if (reconnect == Reconnect.NEW_ADDRESS) { // validation needs the slot
+    if (reconnect == Reconnect.NEW_ADDRESS) {
       pipeline.rest().put(connector.with("database.port", Integer.toString(server.port())));
     }
-    String outcome = operator.recover(undone, Excuse.Reason.COMMIT_UNDONE);
+    String outcome = operator.awaitRecovery(undone);
     assertThat(operator.status("possible_gap")).as("outbox_status.possible_gap").isNotEmpty();
     if (reconnect == Reconnect.NEW_ADDRESS) {
       proxy.restore();

@@ -77,9 +77,7 @@ final class Scenario implements AutoCloseable {
     Scenario scenario = new Scenario(pipeline, name, plan);
     scenario.consumption.start();
     scenario.load.start();
-    if (plan.hasOperatorActions()) {
-      scenario.operator.startHousekeeping();
-    }
+
     return scenario;
   }
 
@@ -188,9 +186,20 @@ final class Scenario implements AutoCloseable {
     }
     consumption.close();
     requireNothing(drained ? "" : " (the last events did not arrive in time)", entries);
+    awaitSettled();
     Outcome outcome = outcome(entries);
     System.out.println("[failure] " + outcome);
     return outcome;
+  }
+
+  private void awaitSettled() {
+    String pending =
+        "SELECT 1 FROM outbox WHERE published_at IS NULL AND starts_with(aggregate_type, '%s-') LIMIT 1"
+            .formatted(name);
+    Wait.require(
+        "the rows to be settled",
+        LAST_EVENT,
+        () -> pipeline.texts(database.primary(), pending).isEmpty());
   }
 
   private boolean awaitWhileSomethingArrives(Set<UUID> ids) {

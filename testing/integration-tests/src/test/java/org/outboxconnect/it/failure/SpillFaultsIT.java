@@ -4,11 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.it.cdc.CdcPipeline.CONNECTOR;
 import static org.outboxconnect.it.cdc.CdcPipeline.GENEROUS;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -27,8 +26,8 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
 
 /**
- * Spills keep a stalled slot below {@code max_slot_wal_keep_size}, and survive crashes. {@link
- * MixedSoak} has the crashes too.
+ * A spill drops a stalled slot before it exceeds {@code max_slot_wal_keep_size}, and no crash after
+ * it loses an event. {@link MixedSoak} has the crashes too.
  */
 class SpillFaultsIT {
 
@@ -39,9 +38,6 @@ class SpillFaultsIT {
   @BeforeAll
   static void prepare() throws SQLException {
     Scenario.prepare(PIPELINE);
-    if (PIPELINE.stack().postgres().major() >= 16) {
-      PIPELINE.run("GRANT EXECUTE ON FUNCTION pg_log_standby_snapshot() TO " + CdcPipeline.RELAY);
-    }
   }
 
   @Test
@@ -58,8 +54,8 @@ class SpillFaultsIT {
 
   @Test
   @Tag("ci")
-  void should_lose_and_reorder_nothing_when_postgres_dies_during_a_spill() throws Exception {
-    strike("few", "direct", Plan.of(Plan.seedOr(11), MODES, Spilled.POSTGRES_KILLED_DURING));
+  void should_lose_and_reorder_nothing_when_postgres_dies_after_a_spill() throws Exception {
+    strike("few", "direct", Plan.of(Plan.seedOr(11), MODES, Spilled.POSTGRES_KILLED_AFTER));
   }
 
   @ParameterizedTest
@@ -75,7 +71,7 @@ class SpillFaultsIT {
     assertThat(Scenario.run(PIPELINE, name + "-" + reader, plan).rolledBack()).isPositive();
     // Every promotion is reported, with or without a spill.
     boolean promoted = plan.strikes().stream().anyMatch(each -> each.fault() == Spilled.FAILOVER);
-    assertThat(possibleGap()).matches(promoted ? "the server was promoted.*" : "");
+    assertThat(PIPELINE.possibleGap()).matches(promoted ? "the server was promoted.*" : "");
     PIPELINE.run("SELECT outbox_clear_gap()");
   }
 
@@ -104,29 +100,28 @@ class SpillFaultsIT {
       }
 
       scenario.finish();
-      assertThat(possibleGap()).isEmpty();
-      requireLossWithoutSpills("Control-" + name, flood, scenario.operator());
+      assertThat(PIPELINE.possibleGap()).isEmpty();
     }
   }
 
   private static void spillDuring(WalFlood flood, String stall) throws Exception {
-    AtomicLong events = new AtomicLong();
+    List<String> outcomes = new ArrayList<>();
     flood.run(
         () -> {
-          JsonNode result = SpillCommand.run(PIPELINE, 0, "--above auto --wait 0s");
-          events.addAndGet(SpillCommand.events(result));
+          assertThat(flood.walStatus()).as(stall).isNotEqualTo("lost");
+          outcomes.addAll(
+              SpillCommand.outcomes(SpillCommand.run(PIPELINE, 0, "--above auto --wait 0s")));
         });
-    assertThat(flood.walStatus()).as(stall).isIn("reserved", "extended");
-    assertThat(events).as(stall).hasPositiveValue();
-    System.out.printf("[failure] %s: %s events were spilled%n", stall, events);
+    assertThat(outcomes).as(stall).containsOnlyOnce(SpillCommand.DROPPED);
+    assertThat(flood.walStatus()).as("a slot before Kafka has acknowledged anything").isEmpty();
   }
 
   private static void awaitRecovery(Scenario scenario) throws Exception {
     scenario.awaitArrival();
-    SpillCommand.awaitDrained(PIPELINE);
+    PIPELINE.awaitStreaming();
   }
 
-  /** The topic refuses an event, which is then spilled with the others. */
+  /** The topic refuses an event, which then waits in the table with the others. */
   private static void failTask(String type) throws SQLException {
     PIPELINE.reconfigure(CdcPipeline.failing(connector()));
     PIPELINE.stack().broker().createTopic(type + ".events", 1, Map.of("max.message.bytes", "2000"));
@@ -162,38 +157,13 @@ class SpillFaultsIT {
     }
   }
 
-  /** The control. */
-  private static void requireLossWithoutSpills(String type, WalFlood flood, Operator operator)
-      throws Exception {
-    PIPELINE.stack().broker().createTopic(type + ".events", 1);
-    PIPELINE.stopConnector();
-    write(type, "lost");
-    flood.run(() -> {});
-    assertThat(flood.walStatus()).isEqualTo("lost");
-    assertThat(SpillCommand.outcomes(SpillCommand.run(PIPELINE, 1, ""))).containsExactly("refused");
-
-    operator.repairSlot();
-    PIPELINE.rest().resume(CONNECTOR);
-    write(type, "later");
-    try (TopicReader reader = PIPELINE.reader(type + ".events")) {
-      assertThat(reader.awaitKey("later")).extracting(TopicReader::key).containsOnly("later");
-    }
-    Wait.require("a possible gap", GENEROUS, () -> !possibleGap().isEmpty());
-    operator.awaitConfirmation();
-    PIPELINE.run("SELECT outbox_clear_gap()");
-  }
-
   private static void write(String type, String aggregate) throws SQLException {
     PIPELINE.run(
         "SELECT outbox_write('%s', '%s', 'Made', to_jsonb(repeat('x', 5000)))"
             .formatted(type, aggregate));
   }
 
-  private static String possibleGap() throws SQLException {
-    return PIPELINE.texts("SELECT concat(possible_gap) FROM outbox_status").get(0);
-  }
-
   private static ConnectorFile connector() {
-    return Operator.connector(PIPELINE, "outbox-cdc-wal-message.json");
+    return Operator.connector(PIPELINE, Operator.DEFAULT_PRESET);
   }
 }

@@ -26,7 +26,7 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 
 /**
  * Rows that can't be sent, huge and many open transactions, and writers of all modes; the connector
- * relays rows and messages, and takes aside what it can't send.
+ * takes aside what it can't send.
  */
 @Tag("extended")
 @Timeout(600)
@@ -45,7 +45,7 @@ class UnusualLoadIT {
   static void start() throws Exception {
     Scenario.prepare(PIPELINE);
     BadRows.dropChecks(PIPELINE);
-    PIPELINE.create(relayOfRowsAndMessages());
+    PIPELINE.create(quarantining());
   }
 
   @Test
@@ -131,9 +131,9 @@ class UnusualLoadIT {
   }
 
   /** With the guard of one who can't wait. */
-  private static ConnectorFile relayOfRowsAndMessages() {
+  private static ConnectorFile quarantining() {
     return PIPELINE
-        .packagedConnector("outbox-cdc-wal-message.json")
+        .packagedConnector()
         .with("transforms.guard.on.violation", "quarantine")
         .with("transforms.guard.payload.max.bytes", Integer.toString(BadRows.LIMIT));
   }

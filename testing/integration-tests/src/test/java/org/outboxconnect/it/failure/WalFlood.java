@@ -39,9 +39,10 @@ record WalFlood(CdcPipeline pipeline, int limitMegabytes, int totalMegabytes) {
     }
   }
 
+  /** Empty if the slot does not exist. */
   String walStatus() throws SQLException {
-    return pipeline
-        .texts("SELECT wal_status FROM pg_replication_slots WHERE slot_name = 'outbox'")
-        .get(0);
+    return String.join(
+        "",
+        pipeline.texts("SELECT wal_status FROM pg_replication_slots WHERE slot_name = 'outbox'"));
   }
 }

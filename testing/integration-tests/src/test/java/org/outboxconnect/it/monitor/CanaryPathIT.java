@@ -13,8 +13,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.it.cdc.TopicReader;
@@ -59,13 +57,12 @@ class CanaryPathIT {
   }
 
   /** Nothing else is written, so only the connector's heartbeat can advance the slot. */
-  @ParameterizedTest
-  @ValueSource(strings = {"outbox-cdc.json", "outbox-debezium.json"})
-  void should_be_confirmed_through_the_heartbeat_without_any_message(String file) throws Exception {
-    PIPELINE.reconfigure(PIPELINE.packagedConnector(file).with("heartbeat.interval.ms", "500"));
+  @Test
+  void should_be_confirmed_through_the_heartbeat_without_any_message() throws Exception {
+    PIPELINE.reconfigure(PIPELINE.packagedConnector().with("heartbeat.interval.ms", "500"));
     PIPELINE.run("SELECT pg_create_logical_replication_slot('neighbour', 'pgoutput')");
     String started = PIPELINE.texts("SELECT now()").get(0);
-    try (MonitorProgram monitor = start(jarIn(file), "")) {
+    try (MonitorProgram monitor = start(jarIn("heartbeat"), "")) {
       await(monitor, CONFIRMED);
       Wait.require(
           "a confirmed heartbeat",

@@ -99,8 +99,6 @@ class StalledOutboxIT {
                 return webhook.first(alert -> isCritical(alert, TOO_OLD, outbox)).isPresent();
               });
         }
-        assertThat(PIPELINE.texts("SELECT outbox_table FROM outbox_status WHERE messages"))
-            .containsExactly("sales.messages");
         assertThat(monitor.check()).startsWith("exit 2\n").contains("CRITICAL");
       }
 

@@ -21,8 +21,7 @@ record WatchedOutbox(String name, String function, String preset) {
 
   static final WatchedOutbox TRANSIENT = new WatchedOutbox("outbox", "write", "outbox-cdc.json");
   static final WatchedOutbox RETAINED = new WatchedOutbox("retained", "append", "outbox-cdc.json");
-  static final WatchedOutbox WAL_MESSAGE =
-      new WatchedOutbox("messages", "emit", "outbox-cdc-wal-message.json");
+  static final WatchedOutbox WAL_MESSAGE = new WatchedOutbox("messages", "emit", "outbox-cdc.json");
   static final WatchedOutbox POLLING = new WatchedOutbox("polled", "append", POLLING_PRESET);
 
   /** Gets five transient events after its relay has stopped, and no others. */

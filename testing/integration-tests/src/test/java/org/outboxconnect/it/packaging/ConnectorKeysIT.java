@@ -60,7 +60,7 @@ class ConnectorKeysIT {
     Path file =
         Files.writeString(
             folder.resolve("wrong.json"),
-            Files.readString(CONFIGS.resolve("outbox-debezium.json"))
+            Files.readString(CONFIGS.resolve("outbox-one-table-debezium.json"))
                 .replace("slot.drop.on.stop", "slot.drop.on.stopp")
                 .replaceFirst("(\"poll.interval.ms\": )\"\\d+\"", "$1\"soon\"")
                 .replaceFirst("(\"errors.tolerance\": )\"none\"", "$1\"some\"")
@@ -98,7 +98,9 @@ class ConnectorKeysIT {
   private static List<Path> files() throws IOException {
     try (Stream<Path> files = Files.list(CONFIGS)) {
       return files
-          .filter(file -> file.getFileName().toString().matches("outbox-(cdc.*|debezium)\\.json"))
+          .filter(
+              file ->
+                  file.getFileName().toString().matches("outbox-(cdc.*|one-table-debezium)\\.json"))
           .sorted()
           .toList();
     }

@@ -67,7 +67,7 @@ class PollingPathIT {
   @Tag("extended")
   void should_look_in_our_own_schema_only_for_the_only_installation() throws Exception {
     PIPELINE.rest().stop("outbox-polling");
-    PIPELINE.run("CREATE SCHEMA neighbour CREATE TABLE outbox_marks ()");
+    PIPELINE.run("CREATE SCHEMA neighbour CREATE TABLE outbox_registry ()");
     try {
       assertThatThrownBy(
               () -> PIPELINE.rest().create(PIPELINE.packagedConnector(FILE).named("second")))
@@ -81,19 +81,19 @@ class PollingPathIT {
   /** Runs last, because it deletes the connector. */
   @Test
   void should_put_the_same_bytes_on_the_topic_as_cdc_on_both_hosts() throws Exception {
-    PIPELINE.createConnector();
-    PIPELINE.run(
+    String append =
         """
         SELECT outbox_append(ARRAY['0199f000-0000-7000-8000-000000000001'::uuid], '{Both}', ARRAY['ä "1"'],
           ARRAY['Größe "geändert"'], ARRAY['{"t":"ä€😀 \\"q\\"","total":1.10,"large":9007199254740993,"a":[],"n":null}'],
           ARRAY['{"traceparent":"00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01","tracestate":"v=1","schemaVersion":"007","größe":"€","n":1.50}'])
-        """);
+        """;
+    PIPELINE.run(append);
 
     try (TopicReader reader = PIPELINE.reader("Both.events")) {
-      List<ConsumerRecord<byte[], byte[]>> records = reader.await(2);
-      assertThat(bytes(records.get(0))).hasSizeGreaterThan(15).isEqualTo(bytes(records.get(1)));
-      assertThat(TopicReader.value(records.get(0))).contains("9007199254740993");
-      assertThat(records.get(0).partition()).isEqualTo(records.get(1).partition());
+      ConsumerRecord<byte[], byte[]> polled = reader.await(1).get(0);
+      assertThat(bytes(polled)).hasSizeGreaterThan(15);
+      assertThat(TopicReader.value(polled)).contains("9007199254740993");
+      PIPELINE.awaitSettled();
 
       PIPELINE.rest().delete("outbox-polling");
       Wait.require(
@@ -102,11 +102,21 @@ class PollingPathIT {
           () -> PIPELINE.texts("SELECT 1 FROM pg_locks WHERE locktype = 'advisory'").isEmpty());
       PIPELINE.run("UPDATE outbox SET published_at = NULL WHERE aggregate_type = 'Both'");
       try (OutboxRelay embedded = PIPELINE.embeddedRelay().start()) {
-        ConsumerRecord<byte[], byte[]> third = reader.await(3).get(2);
+        reader.await(2);
         assertThat(embedded.health().isRunning()).isTrue();
-        assertThat(bytes(third)).isEqualTo(bytes(records.get(0)));
-        assertThat(third.partition()).isEqualTo(records.get(0).partition());
       }
+
+      PIPELINE.removeRelay();
+      PIPELINE.createSlot();
+      PIPELINE.createConnector();
+      PIPELINE.run(append);
+      assertThat(reader.await(3))
+          .hasSize(3)
+          .allSatisfy(
+              record -> {
+                assertThat(bytes(record)).isEqualTo(bytes(polled));
+                assertThat(record.partition()).isEqualTo(polled.partition());
+              });
     }
   }
 

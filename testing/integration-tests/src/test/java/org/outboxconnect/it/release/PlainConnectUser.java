@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.UUID;
 import java.util.regex.Pattern;
 import org.outboxconnect.it.cdc.TopicReader;
 import org.outboxconnect.it.monitor.Receiver;
@@ -34,7 +35,7 @@ final class PlainConnectUser extends PageReader {
     paste("outbox-connect-tools");
     paste("schema/install");
     assertThat(paste("schema/admin")).doesNotContain("WARNING");
-    paste("outbox_set_copy_after");
+
     paste("CREATE ROLE");
   }
 

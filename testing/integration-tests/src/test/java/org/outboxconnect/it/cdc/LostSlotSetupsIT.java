@@ -2,15 +2,16 @@ package org.outboxconnect.it.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.it.cdc.CdcPipeline.CONNECTOR;
-import static org.outboxconnect.it.cdc.CdcPipeline.GENEROUS;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.io.StringReader;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
@@ -18,13 +19,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.connect.ConnectorFile;
-import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.testing.RequiredTool;
 import org.postgresql.PGConnection;
 
-/** Whatever a slot carries arrives through a spill as it does when it is streamed. */
+/** Whatever a slot carries arrives from the table as it does when it is streamed. */
 @Tag("extended")
-class SpillSetupsIT {
+class LostSlotSetupsIT {
 
   @Nested
   class With_one_slot {
@@ -54,56 +54,49 @@ class SpillSetupsIT {
       // Without the column lists, which lack the added columns.
       PIPELINE.run("ALTER PUBLICATION outbox SET TABLE outbox, second, daily, outbox_heartbeat");
       PIPELINE.create(connector("debezium"));
-      PIPELINE.awaitStatus("messages AND problem IS NULL");
-      PIPELINE.run("CALL outbox_adopt('legacy')", "SELECT outbox_mark_published()");
+      PIPELINE.awaitStatus("relay = 'cdc' AND problem IS NULL");
+      PIPELINE.run("CALL outbox_adopt('legacy')");
     }
 
     private static ConnectorFile connector(String reader) {
       return new Parking(PIPELINE)
-          .connector("outbox-cdc-wal-message.json")
+          .connector("outbox-cdc.json")
           .with("reader", reader)
           .with("transforms.outbox.table.fields.additional.placement", "tenant:header,due:header")
           .with("transforms.outbox.table.field.additional.missing", "ignore");
     }
 
     @Test
-    void should_deliver_what_streaming_would_when_any_kind_of_event_is_spilled() throws Exception {
-      spillEveryKind("debezium");
+    void should_deliver_what_streaming_would_when_the_slot_is_lost() throws Exception {
+      loseSlotWithEveryKind("debezium");
     }
 
     @Test
     @Tag("soak")
-    void should_deliver_what_the_direct_reader_would_when_any_kind_of_event_is_spilled()
-        throws Exception {
-      spillEveryKind("direct");
+    void should_deliver_what_the_direct_reader_would_when_the_slot_is_lost() throws Exception {
+      loseSlotWithEveryKind("direct");
     }
 
-    private void spillEveryKind(String reader) throws Exception {
-      for (String topic : List.of("-kinds", "-invalid", "-fallback")) {
+    private void loseSlotWithEveryKind(String reader) throws Exception {
+      for (String topic : List.of("-kinds", "-invalid")) {
         PIPELINE.stack().broker().createTopic(reader + topic + ".events", 1);
       }
       assertThat(PIPELINE.reconfigure(connector(reader)).running()).isTrue();
       writeEveryKind(reader + "-kinds");
-      awaitAllMarked();
+      PIPELINE.awaitSettled();
       parking.awaitConfirmation();
       PIPELINE.stopConnector();
 
       writeEveryKind(reader + "-kinds");
       String written = PIPELINE.texts("SELECT clock_timestamp()").get(0);
       UUID invalid = writeInvalidEvents(reader + "-invalid");
-      writeAroundFallbackRow(reader + "-fallback", 1);
-      PIPELINE.run("SELECT outbox_mark_published()");
-      assertThat(SpillCommand.spill(PIPELINE)).isGreaterThanOrEqualTo(KINDS + 7);
-      writeAroundFallbackRow(reader + "-fallback", 4);
-      requireWaiting(reader + "-kinds", written);
+      PIPELINE.run("SELECT pg_drop_replication_slot('outbox')");
+      requireWaiting(written);
       PIPELINE.rest().resume(CONNECTOR);
 
       requireSameAsStreamed(reader + "-kinds");
-      try (TopicReader topic = PIPELINE.reader(reader + "-fallback.events")) {
-        Parking.requireInOrder(topic, Parking.numbers(1, 6));
-      }
       requireParked(reader + "-invalid", invalid);
-      awaitAllMarked();
+      PIPELINE.awaitSettled();
       assertThat(PIPELINE.texts("SELECT concat(possible_gap) FROM outbox_status")).containsOnly("");
     }
 
@@ -144,70 +137,46 @@ class SpillSetupsIT {
       parking.write("outbox_write", type, "a", 1, 10);
       UUID invalid = parking.write("outbox_write", type, "a", 2, Parking.INVALID_BYTES);
       parking.write("outbox_write", type, "a", 3, 10);
-      PIPELINE.run("SELECT pg_logical_emit_message(true, 'outbox.sales.outbox', 'bad')");
+
       parking.write("outbox_write", type, "b", 4, 10);
       return invalid;
     }
 
-    private void writeAroundFallbackRow(String type, int first) throws SQLException {
-      parking.write("outbox_write", type, "a", first, 10);
-      PIPELINE.run("SELECT outbox_set_relay('switching')");
-      UUID fallback = parking.write("outbox_write", type, "a", first + 1, 10);
-      PIPELINE.run("SELECT outbox_set_relay('cdc')");
-      parking.write("outbox_write", type, "a", first + 2, 10);
-      assertThat(PIPELINE.texts("SELECT id FROM outbox_fallback")).contains(fallback.toString());
-    }
-
-    /** The slot has passed these events, and nobody takes that for their delivery. */
-    private void requireWaiting(String type, String written) throws SQLException {
-      PIPELINE.run("SELECT outbox_mark_published()", "SELECT outbox_mark_published()");
+    private static void requireWaiting(String written) throws SQLException {
       assertThat(
               PIPELINE.texts(
-                  "SELECT aggregate_id FROM outbox WHERE published_at IS NULL AND aggregate_type = '%s'"
-                      .formatted(type)))
-          .containsExactlyInAnyOrder("append", "append", "copied", "copied", "copied");
-      assertThat(
-              PIPELINE.texts(
-                  "SELECT max_event_age >= now() - '%1$s' AND relay_delay >= now() - '%1$s' FROM outbox_status"
+                  "SELECT pending_rows > 0 AND max_event_age >= now() - '%s' FROM outbox_status"
                       .formatted(written)))
           .containsOnly("t");
     }
 
-    private void requireSameAsStreamed(String type) throws SQLException {
-      SpillCommand.awaitDrained(PIPELINE);
-      parking.write("outbox_write", type, "last", 0, 0);
+    /** The table keeps the order only within each outbox, so this compares each key's records. */
+    private static void requireSameAsStreamed(String type) {
       try (TopicReader topic = PIPELINE.reader(type + ".events")) {
-        List<String> records =
-            topic.awaitKey("last").stream()
-                .map(record -> TopicReader.key(record) + TopicReader.content(record))
-                .toList();
-        assertThat(records).hasSize(2 * KINDS + 1);
-        assertThat(records.subList(KINDS, 2 * KINDS)).isEqualTo(records.subList(0, KINDS));
-        assertThat(records.get(2 * KINDS - 1)).contains("tenant=blue", "due=2025-01-01T10:00:00.5");
+        List<ConsumerRecord<byte[], byte[]>> records = topic.await(2 * KINDS);
+        assertThat(records).hasSize(2 * KINDS);
+        Map<String, List<String>> fromTable = byKey(records.subList(KINDS, 2 * KINDS));
+        assertThat(fromTable).isEqualTo(byKey(records.subList(0, KINDS)));
+        assertThat(fromTable.get("copied").get(0))
+            .contains("tenant=blue", "due=2025-01-01T10:00:00.5");
       }
+    }
+
+    private static Map<String, List<String>> byKey(List<ConsumerRecord<byte[], byte[]>> records) {
+      return records.stream()
+          .collect(
+              Collectors.groupingBy(
+                  TopicReader::key, Collectors.mapping(TopicReader::content, Collectors.toList())));
     }
 
     private void requireParked(String type, UUID invalid) throws SQLException {
       try (TopicReader topic = PIPELINE.reader(type + ".events")) {
         assertThat(TopicFaults.numbers(topic, 4)).containsExactly(1, 4);
-        parking.awaitHeld(3);
+        parking.awaitHeld(2);
         parking.correctAndRelease(invalid, 2);
         assertThat(TopicFaults.numbers(topic, 3)).containsExactly(1, 4, 2, 3);
       }
-      parking.await(
-          "(SELECT array_agg(state || column_texts[array_position(column_names, 'content')]) FROM outbox_held)::text[] = ARRAY['parked\\x626164']");
-      PIPELINE.run("SELECT outbox_discard(array_agg(event_id)) FROM outbox_held");
       parking.awaitHeld(0);
-    }
-
-    private void awaitAllMarked() {
-      Wait.require(
-          "all rows to be marked",
-          GENEROUS,
-          () -> {
-            PIPELINE.watch("SELECT outbox_mark_published()");
-            return parking.holds("NOT EXISTS (SELECT FROM outbox WHERE published_at IS NULL)");
-          });
     }
   }
 
@@ -230,18 +199,16 @@ class SpillSetupsIT {
         parking.write("outbox_write", "Sharded", "a" + n % 8, n, 10);
       }
 
-      JsonNode result = SpillCommand.run(PIPELINE, 0, "");
-
-      assertThat(result.path("slots").findValuesAsText("slot")).isEqualTo(shards.names());
-      assertThat(result.path("slots").findValuesAsText("events")).doesNotContain("0");
-      assertThat(SpillCommand.events(result)).isEqualTo(16);
+      SpillCommand.spill(PIPELINE, CdcPipeline.RELAY);
+      assertThat(PIPELINE.texts(SlotFault.SLOTS)).isEmpty();
       for (int n = 17; n <= 24; n++) {
         parking.write("outbox_write", "Sharded", "a" + n % 8, n, 10);
       }
       shards.names().forEach(PIPELINE.rest()::resume);
       try (TopicReader topic = PIPELINE.reader("Sharded.events")) {
         Parking.requireInOrder(topic, Parking.numbers(1, 24));
-        parking.awaitHeld(0);
+        PIPELINE.awaitEmpty("outbox");
+        parking.await("(SELECT count(*) FROM pg_replication_slots WHERE active) = 2");
         assertThat(topic.end()).isEqualTo(24);
       }
     }
