@@ -14,7 +14,6 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.transforms.Transformation;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.records.internal.guard.RowRules;
-import org.outboxconnect.records.internal.guard.Rule;
 import org.outboxconnect.records.internal.guard.UnknownKeys;
 import org.outboxconnect.records.internal.guard.Violation;
 import org.outboxconnect.smt.internal.guard.GuardCounters;
@@ -27,7 +26,6 @@ import org.outboxconnect.smt.internal.row.Captured;
 import org.outboxconnect.smt.internal.row.CapturedRow;
 import org.outboxconnect.smt.internal.row.GuardHost;
 import org.outboxconnect.smt.internal.row.OutboxTables;
-import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -93,8 +91,6 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
       `message.timestamp.after.max.ms`. These checks run under `park` and `quarantine`. They need \
       `OutboxCdcSource`, `OutboxInterceptor`, the privilege DescribeConfigs on the topic, and a \
       chain that routes and converts as the presets do.
-      - `message`: a logical decoding message has a prefix that begins with `outbox.`, ignoring \
-      case, but is not an event in the format that `OutboxMessage` reads.
 
       **Quarantine records.** The key is `aggregate_id` and the value is the payload, both as \
       strings. The record keeps its existing headers and gets these, unless the value is NULL or \
@@ -115,18 +111,14 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
       quarantine retry` finds it. `PostgresConnector` cannot do that, so an omitted column is lost \
       unless the event's row still exists.
 
-      A quarantined message has no key. Its value is the content, as text or in Base64 (indicated \
-      by `outbox.payload.encoding`), and `outbox.prefix` has its prefix. A binary payload or \
+      A binary payload or \
       tombstone keeps its exact value, and `outbox.payload.format` is `bytes` or `tombstone`.
 
-      **Other records.** A [probe](../reference/delivery.md#probes) is dropped, counted and logged before \
-      any rule is checked. It is a row with the aggregate type `outbox-probe`, a number as its \
-      aggregate ID, the event type `org.outboxconnect.Probe` and the payload `{}`. \
-      Updates, deletes and truncates of an outbox table are dropped, counted, \
+      **Other records.** Updates, deletes and truncates of an outbox table are dropped, counted, \
       and logged once per operation. A heartbeat of Debezium's own class is dropped if the connector \
       has not yet read anything from the slot, because its offset would skip the slot's backlog \
       after a restart. Other heartbeats, Debezium's tombstones, transaction metadata, \
-      schema changes and other applications' messages pass unchanged. These fail the task under \
+      schema changes and logical decoding messages pass unchanged. These fail the task under \
       every policy:
 
       - A change of any other table. The error names the table.
@@ -134,12 +126,10 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
       same fault.
       - A binary payload or tombstone, unless the connector is `OutboxCdcSource` with \
       `OutboxConverter`.
-      - A message that contains an event, which means that `OutboxMessage` is not first in \
-      `transforms`.
 
       **Metrics**, in the worker's group `plugins` with the tags `connector`, `task` and \
       `transformation`: `records-passed-total` (all unchanged records), \
-      `records-quarantined-total` (with the tag `rule`), `probes-dropped-total` and \
+      `records-quarantined-total` (with the tag `rule`) and \
       `changes-dropped-total` (the tag `op` \
       is `u`, `d`, `t` or `other`).
 
@@ -191,9 +181,8 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   /**
    * Returns the given record if nothing is wrong with it. If the event is invalid and {@code
    * on.violation} is {@code quarantine}, returns a record for the quarantine topic instead. Returns
-   * null, which drops the record, in three cases: for an update, delete or truncate of an outbox
-   * table; for a heartbeat whose offset would skip events; and for a <i>probe</i>, which is a test
-   * row that the CDC relay inserts to check its slot.
+   * null, which drops the record, in two cases: for an update, delete or truncate of an outbox
+   * table, and for a heartbeat whose offset would skip events.
    *
    * @throws DataException if the event is invalid and {@code on.violation} is {@code fail}, if the
    *     table lacks a column, or if the record is a change of a table that is not an outbox. The
@@ -208,20 +197,13 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
     }
     Captured captured = tables.capturedBy(record);
     if (captured instanceof Captured.Insert insert) {
-      if (counters.probes().drops(insert.row())) {
-        return null;
-      }
       return isValidated ? passed(record) : checked(record, insert.row());
     }
     if (captured instanceof Captured.NoInsert change) {
       drop(change);
       return null;
     }
-    if (isHeartbeatBeforeFirstRead(record)) {
-      return null;
-    }
-    Optional<LogicalMessage> message = LogicalMessage.forOutbox(record);
-    return message.isEmpty() ? passed(record) : rejectMessage(record, message.get());
+    return isHeartbeatBeforeFirstRead(record) ? null : passed(record);
   }
 
   /**
@@ -269,48 +251,23 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
         : quarantineOrFail(row, violation).take(record, row, violation);
   }
 
-  /**
-   * Handles a logical decoding message that has an outbox prefix. The SMT {@code OutboxMessage}
-   * should run before the guard, and convert every message that contains an event into a row. So
-   * there are two cases:
-   *
-   * <p>If the message contains no event in the expected format, the message is at fault. Depending
-   * on {@code on.violation}, it is quarantined or fails the task.
-   *
-   * <p>If the message does contain an event, the connector's list of transforms is misconfigured.
-   * The message is not at fault, so it is never quarantined, and always fails the task.
-   */
-  private R rejectMessage(R record, LogicalMessage message) {
-    if (message.row().isPresent()) {
-      throw new DataException(
-          "Cannot send %s: it contains an event that no OutboxMessage has read. [Hint: put OutboxMessage first in transforms, without a predicate]"
-              .formatted(message));
-    }
-    Violation violation =
-        new Violation(
-            Rule.MESSAGE,
-            "The message is not an event in the format of outbox_emit",
-            record.topic());
-    return quarantineOrFail(message, violation).take(record, message, violation);
-  }
-
-  private Quarantine quarantineOrFail(Object subject, Violation violation) {
+  private Quarantine quarantineOrFail(CapturedRow row, Violation violation) {
     if (quarantine.isEmpty()) {
       throw new DataException(
           "Cannot send %s: rule [%s], %s. [Hint: %s. To get past this event, %s; updating the row does not change the WAL]"
               .formatted(
-                  subject,
+                  row,
                   violation.rule(),
                   violation.reason(),
                   violation.hint(),
                   GuardHost.current().remedy()));
     }
-    logQuarantined(subject, violation);
+    logQuarantined(row, violation);
     return quarantine.get();
   }
 
-  private void logQuarantined(Object subject, Violation violation) {
-    Object[] words = {subject, violation.rule(), violation.reason()};
+  private void logQuarantined(CapturedRow row, Violation violation) {
+    Object[] words = {row, violation.rule(), violation.reason()};
     if (counters.quarantined(violation.rule())) {
       LOG.warn(
           "Quarantined {}: rule [{}], {}. Further violations of this rule are logged at DEBUG",

@@ -12,7 +12,6 @@ import org.apache.kafka.connect.components.Versioned;
 import org.apache.kafka.connect.connector.ConnectRecord;
 import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.transforms.Transformation;
-import org.jspecify.annotations.Nullable;
 import org.outboxconnect.records.internal.guard.UnknownKeys;
 import org.outboxconnect.records.internal.header.HeaderSelection;
 import org.outboxconnect.records.internal.header.HeaderSet;
@@ -27,7 +26,6 @@ import org.outboxconnect.smt.internal.plugin.SingleRelease;
 import org.outboxconnect.smt.internal.row.CapturedRow;
 import org.outboxconnect.smt.internal.row.Misplacement;
 import org.outboxconnect.smt.internal.row.OutboxTables;
-import org.outboxconnect.smt.internal.row.ProbeFilter;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,8 +46,7 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
   static final String OVERVIEW_DOC =
       """
       Adds the record headers of an outbox event. Put it before Debezium's EventRouter. Records \
-      that are not outbox inserts pass unchanged. It drops probes, as \
-      [`OutboxGuard`](OutboxGuard.md) does.
+      that are not outbox inserts pass unchanged.
 
       Header values are strings, and each name occurs once: an existing header with the same name \
       is replaced.
@@ -87,7 +84,7 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
 
       **Metrics**, in the worker's group `plugins` with the tags `connector`, `task` and \
       `transformation`: `records-expanded-total` (headers added), `records-passed-total` \
-      (unchanged), `probes-dropped-total`, \
+      (unchanged), \
       `trace-contexts-dropped-total` (the tag `part` names the invalid header, \
       `traceparent` or `tracestate`) and `tracestate-members-dropped-total` (duplicate keys or \
       excess length).
@@ -124,8 +121,7 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
   }
 
   /**
-   * Returns a new record with headers for an outbox insert, or null for a probe. A <i>probe</i> is
-   * a test row that the CDC relay inserts to check its slot. Any other record is returned
+   * Returns a new record with headers for an outbox insert. Any other record is returned
    * unchanged.
    *
    * @throws DataException if the row is not a valid outbox row, for example because it lacks a
@@ -133,16 +129,13 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
    *     settings change
    */
   @Override
-  public @Nullable R apply(R record) {
+  public R apply(R record) {
     Optional<CapturedRow> row = tables.insertedBy(record);
     if (row.isEmpty()) {
       counters.passed.increment();
       misplacement.warnIfRouted(record);
       misplacement.warnIfOtherOutbox(record);
       return record; // Heartbeats, tombstones, deletes and other tables' changes pass unchanged.
-    }
-    if (counters.probes.drops(row.get())) {
-      return null; // Drops a probe. It gets here only if no OutboxGuard has dropped it earlier.
     }
     PayloadMarker.requireNoted(row.get(), record.headers());
     HeaderSet headers;
@@ -174,10 +167,10 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
   private R withHeaders(R record, CapturedRow row, HeaderSet headers) {
     String adoptedId = headers.adoptedId();
     if (row.text(Column.ID).equals(adoptedId) && record.headers().lastWithName("eventId") != null) {
-      // The event was forwarded to the outbox from an application's own table, and adoptedId is the
-      // ID that it had in that table. This SMT replaces the row's UUID with that ID, and adds the
-      // header eventId. This record already has both changes, so the SMT has processed it before,
-      // and there is nothing left to do.
+      // adoptedId is the event's own ID, which differs from that of its row: the event comes from an
+      // adopted table, or its ID was taken by a pending row. This SMT replaces the row's UUID with
+      // that ID, and adds the header eventId. This record already has both changes, so the SMT has
+      // processed it before, and there is nothing left to do.
       return record;
     }
     return record.newRecord(
@@ -207,7 +200,6 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
   /** The counters behind this SMT's metrics. */
   private static final class Counters {
     final PluginCounters all = new PluginCounters();
-    final ProbeFilter probes = new ProbeFilter(all);
     final LongAdder passed =
         all.counter(
             "records-passed-total",

@@ -75,7 +75,19 @@ final class DebeziumRecords {
   }
 
   private static SourceRecord logicalMessage() {
-    return OutboxMessageBuilder.aMessage().prefix("app.audit").content("x").build();
+    Schema message =
+        SchemaBuilder.struct()
+            .name("io.debezium.connector.postgresql.Message")
+            .field("prefix", Schema.OPTIONAL_STRING_SCHEMA)
+            .field("content", Schema.OPTIONAL_BYTES_SCHEMA)
+            .build();
+    Schema schema =
+        named("io.debezium.connector.postgresql.MessageValue")
+            .field("op", Schema.STRING_SCHEMA)
+            .field("message", message)
+            .build();
+    Struct audit = new Struct(message).put("prefix", "app.audit").put("content", new byte[] {1});
+    return value(schema, new Struct(schema).put("op", "m").put("message", audit));
   }
 
   private static SourceRecord transaction() {

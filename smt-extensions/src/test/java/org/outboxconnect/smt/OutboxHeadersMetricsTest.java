@@ -35,7 +35,6 @@ class OutboxHeadersMetricsTest {
     assertThat(metrics.counts())
         .containsOnly(
             Map.entry("records-passed-total", 0L),
-            Map.entry("probes-dropped-total", 0L),
             Map.entry("records-expanded-total", 0L),
             Map.entry("trace-contexts-dropped-total part=traceparent", 0L),
             Map.entry("trace-contexts-dropped-total part=tracestate", 0L),

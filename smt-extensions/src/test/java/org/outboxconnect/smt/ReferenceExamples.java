@@ -14,20 +14,12 @@ final class ReferenceExamples {
 
   static final String MESSAGE =
       """
-      [`outbox-cdc-wal-message.json`](../../connector-configs/outbox-cdc-wal-message.json) adds it to the usual chain:
+      If your connector has these keys, you can delete the second one, and remove `message` from the first:
 
       ```properties
       transforms=message,guard,headers,outbox
       transforms.message.type=org.outboxconnect.smt.OutboxMessage
       ```
-
-      Once that connector has registered, this call writes no row, and gives the same [record](record-format.md) as `outbox_write`:
-
-      ```sql
-      SELECT outbox_emit('order', '42', 'OrderPlaced', '{"total": 7}');
-      ```
-
-      First [prepare the database's other connectors](../guides/connectors.md#logical-decoding-messages), which receive the message too.
       """;
 
   static final String RECORD =

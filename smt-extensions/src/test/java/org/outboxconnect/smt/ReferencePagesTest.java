@@ -88,7 +88,7 @@ class ReferencePagesTest {
   @MethodSource("pages")
   void should_name_every_counter_and_tag_of_the_plugin(ReferencePage page) throws Exception {
     assumeThat(page.plugin())
-        .isNotIn(IsOutboxInsert.class, OutboxRecord.class); // they count nothing
+        .isNotIn(IsOutboxInsert.class, OutboxMessage.class, OutboxRecord.class); // no counters
     try (ShownMetrics metrics = new ShownMetrics()) {
       metrics.of((Monitorable) page.plugin().getConstructor().newInstance());
 

@@ -1,6 +1,5 @@
 package org.outboxconnect.smt;
 
-import static org.outboxconnect.smt.OutboxMessageBuilder.aMessage;
 import static org.outboxconnect.smt.OutboxRecordBuilder.anOutboxInsert;
 
 import java.util.Map;
@@ -18,12 +17,9 @@ public final class Use implements Runnable {
         OutboxHeaders<SourceRecord> headers = new OutboxHeaders<>()) {
       headers.configure(Map.of());
       guard.configure(Map.of());
-      int written = headers.apply(guard.apply(record)).headers().size();
+      int written = headers.apply(guard.apply(message.apply(record))).headers().size();
       if (!predicate.test(record) || written != 3) {
         throw new AssertionError("expected an outbox insert with 3 headers, found " + written);
-      }
-      if (!predicate.test(message.apply(aMessage().build()))) {
-        throw new AssertionError("expected an outbox insert from the message");
       }
     }
   }

@@ -30,9 +30,8 @@ import org.outboxconnect.smt.internal.plugin.RecordHeaders;
  */
 final class FlatRecord {
 
-  static final String KEY = "aggregate_id";
-  static final String VALUE = "payload";
-
+  private static final String KEY = "aggregate_id";
+  private static final String VALUE = "payload";
   private static final String PREFIX = "outbox.";
   private static final String GIVEN = "given";
   private static final int LONGEST_COLUMN = 16 * 1024;
@@ -73,16 +72,6 @@ final class FlatRecord {
     if (text != null) {
       pieces.put(name, text);
     }
-  }
-
-  /**
-   * Adds a value whose text was derived from the given original bytes, for example as Base64. If
-   * the value has to be left out, the length and hash that replace it are those of the original
-   * bytes.
-   */
-  void piece(String name, String text, byte[] original) {
-    pieces.put(name, text);
-    originals.put(name, original);
   }
 
   /**

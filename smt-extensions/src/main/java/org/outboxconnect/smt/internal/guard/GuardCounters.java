@@ -9,7 +9,6 @@ import java.util.concurrent.atomic.LongAdder;
 import org.apache.kafka.common.metrics.PluginMetrics;
 import org.outboxconnect.records.internal.guard.Rule;
 import org.outboxconnect.smt.internal.plugin.PluginCounters;
-import org.outboxconnect.smt.internal.row.ProbeFilter;
 
 /**
  * The counters of the SMT {@code OutboxGuard}. The guard quarantines events that violate one of its
@@ -28,7 +27,6 @@ public final class GuardCounters {
   private final Map<Rule, LongAdder> quarantined = new EnumMap<>(Rule.class);
   private final Map<String, LongAdder> dropped =
       Map.of("u", changes("u"), "d", changes("d"), "t", changes("t"), OTHER, changes(OTHER));
-  private final ProbeFilter probes = new ProbeFilter(all);
   private final Set<Object> seen = ConcurrentHashMap.newKeySet();
 
   /** Declares all counters. */
@@ -53,11 +51,6 @@ public final class GuardCounters {
   /** Registers all counters as metrics. */
   public void showIn(PluginMetrics metrics) {
     all.showIn(metrics);
-  }
-
-  /** The filter that recognizes and counts probes, which are the CDC relay's test rows. */
-  public ProbeFilter probes() {
-    return probes;
   }
 
   /** Counts a record that was passed on. */

@@ -1,13 +1,11 @@
 package org.outboxconnect.smt.internal.guard;
 
-import java.util.Base64;
 import org.apache.kafka.connect.connector.ConnectRecord;
 import org.outboxconnect.records.internal.guard.Violation;
 import org.outboxconnect.records.internal.row.Column;
 import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 import org.outboxconnect.smt.internal.row.CapturedRow;
 import org.outboxconnect.smt.internal.row.GuardHost;
-import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
 /**
  * Builds the record that goes to the quarantine topic in place of an event that cannot be sent. The
@@ -30,36 +28,13 @@ public record Quarantine(String topic, int maxBytes) {
     flat.piece("schema", row.tableSchema());
     flat.piece("table", row.tableName());
     flat.piece("lsn", row.logSequenceNumber());
-    R replacement = explained(flat, violation).replacing(record, topic, maxBytes);
+    flat.header("rule", violation.rule().toString());
+    flat.header("reason", violation.reason());
+    flat.piece("topic", violation.topic());
+    R replacement = flat.replacing(record, topic, maxBytes);
     if (flat.isIncomplete()) {
       GuardHost.current().keeper().accept(row);
     }
     return replacement;
-  }
-
-  /**
-   * Returns the quarantine record to send in place of a logical decoding message that is not a
-   * valid event.
-   */
-  public <R extends ConnectRecord<R>> R take(
-      R record, LogicalMessage message, Violation violation) {
-    FlatRecord flat = new FlatRecord(record.headers());
-    flat.piece("prefix", message.prefix());
-    flat.piece("lsn", message.logSequenceNumber());
-    byte[] content = message.content();
-    String text = message.text().orElse(null);
-    if (text == null) {
-      text = Base64.getEncoder().encodeToString(content);
-      flat.header("payload.encoding", "base64");
-    }
-    flat.piece(FlatRecord.VALUE, text, content);
-    return explained(flat, violation).replacing(record, topic, maxBytes);
-  }
-
-  private static FlatRecord explained(FlatRecord flat, Violation violation) {
-    flat.header("rule", violation.rule().toString());
-    flat.header("reason", violation.reason());
-    flat.piece("topic", violation.topic());
-    return flat;
   }
 }
