@@ -58,7 +58,8 @@ class ConnectorConfigTest {
     base.put("transforms.guard.on.violation", "fail");
     base.remove("producer.override.interceptor.classes");
 
-    assertThat(ShippedFiles.connectorConfig("outbox-debezium.json")).containsAllEntriesOf(base);
+    assertThat(ShippedFiles.connectorConfig("outbox-one-table-debezium.json"))
+        .containsAllEntriesOf(base);
   }
 
   @Test

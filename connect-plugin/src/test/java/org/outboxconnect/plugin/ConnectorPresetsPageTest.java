@@ -46,11 +46,6 @@ class ConnectorPresetsPageTest {
       `status.update.interval.ms`, `exactly.once.support`, and the producer's `acks=all` with one request in flight, which
       preserves order.
 
-      ## Debezium's own class
-
-      `outbox-debezium.json` has every key of `outbox-cdc.json`, and changes or adds these.
-
-      %s
       ## One table
 
       `outbox-one-table.json` is the connector of [the one-table setup](../guides/one-table.md). It differs from
@@ -58,7 +53,7 @@ class ConnectorPresetsPageTest {
 
       %s
       `outbox-one-table-debezium.json` is for platforms that run only Debezium's own class. It differs from
-      `outbox-debezium.json` only in these keys.
+      `outbox-one-table.json` only in these keys.
 
       %s
       ## Polling
@@ -94,18 +89,14 @@ class ConnectorPresetsPageTest {
                 own.put(key, code(value));
               }
             });
-    Map<String, String> debezium = settings("outbox-debezium.json");
-    debezium.entrySet().removeAll(base.entrySet());
-    debezium.replaceAll((key, value) -> code(value));
     return TEMPLATE.formatted(
         REASONS,
         table(cdcValues(base), ShippedFiles.texts(reasons.path("cdc"))),
-        table(debezium, ShippedFiles.texts(reasons.path("debezium"))),
         table(
             differences("outbox-one-table.json", "outbox-cdc.json"),
             ShippedFiles.texts(reasons.path("one-table"))),
         table(
-            differences("outbox-one-table-debezium.json", "outbox-debezium.json"),
+            differences("outbox-one-table-debezium.json", "outbox-one-table.json"),
             ShippedFiles.texts(reasons.path("one-table-debezium"))),
         String.join(", ", shared),
         table(own, pollingReasons));

@@ -57,7 +57,6 @@ final class ShippedFiles {
     return Stream.concat(
             Stream.of(
                 "outbox-cdc.json",
-                "outbox-debezium.json",
                 "outbox-one-table.json",
                 "outbox-one-table-debezium.json"),
             ConnectorVariant.all().stream().map(ConnectorVariant::file))

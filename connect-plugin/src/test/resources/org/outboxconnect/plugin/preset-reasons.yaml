@@ -40,9 +40,8 @@ cdc:
     [`IsOutboxInsert`](IsOutboxInsert.md) recognises an outbox row by its schema. A predicate on the topic name would
     silently stop matching when the name changes.
   transforms: >-
-    `OutboxMessage` turns messages into rows, so it comes first where it is used. The guard precedes the remaining SMTs.
+    The guard comes first, so that no other SMT sees an invalid event.
     `EventRouter` comes last because it removes columns that `OutboxHeaders` reads.
-  transforms.message.type: "[`OutboxMessage`](OutboxMessage.md) converts each message of `outbox_emit` to an outbox row."
   transforms.guard.type: "[`OutboxGuard`](OutboxGuard.md) has no predicate, because it must see every record."
   transforms.guard.on.violation: >-
     With `park`, an event that cannot be sent [holds only its aggregate](../operations/undeliverable-events.md#parked-events).
@@ -61,22 +60,25 @@ cdc:
   topic.creation.heartbeat.replication.factor: Set it to the same value as the default group's.
   topic.creation.heartbeat.partitions: Heartbeats need only one partition.
   topic.creation.heartbeat.retention.ms: One day is enough for heartbeats.
-debezium:
-  connector.class: Debezium's PostgreSQL connector, without [the checks of `OutboxCdcSource`](../guides/debezium-connector.md#risks).
+one-table:
+  connector.class: Runs Debezium's task from the slot's own position, and needs only the publication and the slot. It has [the keys of `OutboxCdcSource`](OutboxCdcSource.md), except those for the direct reader, probes and timestamps.
+  transforms.guard.on.violation: There is no table in which to park an event. The alternative is `quarantine`.
+one-table-debezium:
+  connector.class: Debezium's PostgreSQL connector. It never deletes a row, so it cannot relay a full installation.
   value.converter: Debezium's own class cannot relay binary payloads or tombstones.
   plugin.name: The default plugin needs an extension on the server.
   publication.autocreate.mode: The default would publish all tables and needs a superuser.
   slot.failover: Applies only if Debezium has to create the slot, on PostgreSQL 17 and later.
   slot.drop.on.stop: With `true`, events written while the connector is stopped are lost.
   snapshot.mode: A lost slot causes an error instead of a silent gap.
-  table.exclude.list: Keeps heartbeat rows out of the chain. There is no include list, because Debezium would silently skip an outbox that it misses.
+  table.include.list: Keeps Debezium from reading the definitions of other tables, some of which fail its task. **Name each of your outbox tables here,** because Debezium silently skips the others.
   skipped.operations: Only inserts are events.
   tombstones.on.delete: Deleting an outbox row must not produce a record.
   message.prefix.exclude.list: Keeps other applications' logical decoding messages out of Kafka. Without `(?s)`, a prefix that contains a line break would get through.
   extended.headers.enabled: The default adds four `__debezium.*` headers to each event.
   lsn.flush.mode: The slot advances only after Kafka has acknowledged the events.
   heartbeat.interval.ms: Without heartbeats, an idle outbox on a busy server would retain WAL.
-  heartbeat.action.query: The heartbeat alone does not advance the slot; it needs a published change. Pass `slot.name`, and add the schema unless it is `outbox_connect` or in the login role's `search_path`.
+  heartbeat.action.query: Writes a logical decoding message, which advances an idle slot without a heartbeat table. The message must be transactional, or Debezium can stall after a restart. [Other connectors of the database must exclude it](../guides/one-table.md#other-connectors-on-the-database).
   poll.interval.ms: The default of `OutboxCdcSource`; see above.
   max.batch.size: See `poll.interval.ms`.
   max.queue.size.in.bytes: 128 MiB. The default is unbounded, so large payloads would cause an `OutOfMemoryError`.
@@ -86,7 +88,7 @@ debezium:
     permanently after that many dropped connections.
   event.processing.failure.handling.mode: With `warn` or `skip`, events are lost.
   event.converting.failure.handling.mode: With `warn` or `skip`, column values are lost.
-  transforms.guard.on.violation: Only `OutboxCdcSource` can park an event. The alternative is `quarantine`.
+  producer.override.interceptor.classes: Only the connectors of Outbox Connect use the interceptor.
   transforms.outbox.table.field.event.id: The outbox column that holds the event ID.
   transforms.outbox.table.field.event.payload: The outbox column that becomes the record value.
   transforms.outbox.table.expand.json.payload: >-
@@ -94,13 +96,6 @@ debezium:
     fails the task). If you must enable it, `table.json.payload.empty.array.behavior=optional_string` and
     `table.json.payload.null.behavior=optional_bytes` keep empty arrays and nulls.
   transforms.outbox.table.op.invalid.behavior: Updating an event is a mistake. The default only logs and drops the update.
-one-table:
-  connector.class: Runs Debezium's task from the slot's own position, and needs only the publication and the slot. It has [the keys of `OutboxCdcSource`](OutboxCdcSource.md), except those for the direct reader, probes and timestamps.
-  transforms.guard.on.violation: There is no table in which to park an event. The alternative is `quarantine`.
-one-table-debezium:
-  table.include.list: Keeps Debezium from reading the definitions of other tables, some of which fail its task. **Name each of your outbox tables here,** because Debezium silently skips the others.
-  heartbeat.action.query: Writes a logical decoding message, which advances an idle slot without a heartbeat table. The message must be transactional, or Debezium can stall after a restart. [Other connectors of the database must exclude it](../guides/one-table.md#other-connectors-on-the-database).
-  table.exclude.list: There is no heartbeat table to exclude.
 
 polling:
   name: Differs from the name of the CDC connector, so that both can exist in one Connect cluster.
