@@ -78,7 +78,7 @@ final class OneTableWrites implements PostgresWrites {
           case RETAINED -> true;
           case WAL_MESSAGE ->
               throw new IllegalStateException(
-                  "Mode WAL_MESSAGE does not work with oneTable(), because the connector of the one-table setup reads only rows. [Hint: use mode TRANSIENT or RETAINED, or the full installation]");
+                  "Mode WAL_MESSAGE does not work with oneTable(). [Hint: use mode TRANSIENT or RETAINED]");
         };
     this.sql = new OneTableSql(table, slots, retainsRows);
     this.oneEvent = new Form(sql.forOneEvent(), false);

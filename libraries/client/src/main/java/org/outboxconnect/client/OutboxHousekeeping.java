@@ -57,10 +57,13 @@ public final class OutboxHousekeeping {
   }
 
   /**
-   * Marks the {@code RETAINED} rows that a CDC relay has delivered as published, by setting their
-   * column {@code published_at}. Call this method regularly, about once a minute, because marking a
-   * row takes two calls. One call notes which rows exist. A later call marks those rows, once the
-   * relay has delivered them.
+   * Marks delivered {@code RETAINED} rows as published, if the outbox's schema is older than
+   * version 37. From that version on, the CDC relay marks the rows itself, and this method returns
+   * 0.
+   *
+   * <p>On an older schema, call this method about once a minute, because marking a row takes two
+   * calls. One call notes which rows exist. A later call marks those rows, once the relay has
+   * delivered them.
    *
    * @return the number of rows marked
    */

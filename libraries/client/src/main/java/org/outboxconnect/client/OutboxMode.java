@@ -3,32 +3,33 @@ package org.outboxconnect.client;
 /**
  * How {@link OutboxWriter} writes an event. In each mode the event is published if, and only if,
  * the caller's transaction commits. Each call of the writer takes one round trip to the database,
- * and one more if the writer locks aggregates. The remarks below about slots and housekeeping apply
- * only to the full installation, not to a writer that is built with {@link
+ * and one more if the writer locks aggregates.
+ *
+ * <p>In a full installation, the event's row stays pending until Kafka has acknowledged the event.
+ * The mode decides what happens to the row afterwards. For the one-table setup, see {@link
  * OutboxWriter.Builder#oneTable()}.
  */
 public enum OutboxMode {
 
   /**
-   * The row is inserted and deleted in one call: the relay reads the insert from the WAL, and the
-   * table stays empty. While the outbox has no usable replication slot the row is kept, so that
-   * nothing is lost. The row is also kept if the relay polls the table. Past events cannot be
-   * published again in this mode, because their rows are gone.
+   * The CDC relay deletes the row once Kafka has acknowledged the event, so the table is empty a
+   * moment later. Past events cannot be published again, because their rows are gone. If a row with
+   * the same ID exists, the event is still written, and is delivered with that ID.
+   *
+   * <p>If the relay polls the table, this mode behaves like {@link #RETAINED}.
    */
   TRANSIENT("_write"),
 
   /**
-   * The row is inserted and stays until housekeeping removes it. Use this mode with a relay that
-   * polls the table, or with a CDC relay if you want to be able to publish past events again.
+   * The relay marks the row as published, and the row stays until housekeeping removes it. Use this
+   * mode if you want to be able to publish past events again. While the row exists, another event
+   * with its ID is refused in this mode with a {@link DuplicateEventException}.
    */
   RETAINED("_append"),
 
   /**
-   * The event is a logical decoding message in the WAL instead of a row. This is the cheapest
-   * write, and leaves no dead rows for vacuum. The event is written as a row instead if the outbox
-   * has no usable replication slot, or if its relay does not read logical decoding messages. Use
-   * this mode only if every role of the database is trusted, because any role can write such
-   * messages. Duplicate IDs are not detected.
+   * Behaves like {@link #TRANSIENT}, except that it also works on a partitioned outbox, whose rows
+   * are kept. Up to release 0.8.0, it wrote a logical decoding message instead of a row.
    */
   WAL_MESSAGE("_emit");
 

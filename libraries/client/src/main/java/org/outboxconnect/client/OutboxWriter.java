@@ -151,8 +151,8 @@ public final class OutboxWriter {
    * @throws AbortedTransactionException if an earlier statement of the transaction failed; the
    *     caller must roll back
    * @throws MissingSchemaException if the migrations have not been run; the caller must roll back
-   * @throws DuplicateEventException if the outbox already has an event with the same ID; the caller
-   *     must roll back
+   * @throws DuplicateEventException if the outbox already has an event with the same ID, unless the
+   *     event is transient and a CDC relay reads the full installation; the caller must roll back
    * @throws RefusedByTableException if a constraint of the table refuses an event; the caller must
    *     roll back
    * @throws OutboxException if a trigger or rule changes the outbox's rows; the caller must roll

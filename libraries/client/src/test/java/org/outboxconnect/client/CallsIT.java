@@ -55,7 +55,7 @@ class CallsIT {
     assertThat(database.changes("outbox"))
         .containsExactly(
             new DecodedChange(
-                mode == OutboxMode.WAL_MESSAGE ? Kind.MESSAGE : Kind.INSERT,
+                Kind.INSERT,
                 new DecodedEvent(
                     event.id().toString(),
                     "order",
@@ -63,7 +63,8 @@ class CallsIT {
                     "OrderPlaced",
                     "{\"b\": 2, \"aa\": 1.10, \"text\": \"é 😀 \\\" ' \\\\ {}\"}",
                     "{\"quote\": \"a\\\"b\\\\c\\n😀\", \"schemaVersion\": \"007\"}")));
-    assertThat(rows()).isEqualTo(mode == OutboxMode.RETAINED ? "1" : "0");
+    assertThat(database.query("SELECT transient IS TRUE FROM outbox WHERE published_at IS NULL"))
+        .containsExactly(mode == OutboxMode.RETAINED ? "f" : "t");
   }
 
   @Test
@@ -75,8 +76,7 @@ class CallsIT {
     commit(connection -> writer.append(connection, anEvent().payloadJson(payload).build()));
 
     assertThat(database.relayed()).extracting(DecodedEvent::payload).containsExactly(payload);
-    assertThat(database.query("SELECT payload FROM outbox"))
-        .isEqualTo(mode == OutboxMode.RETAINED ? List.of(payload) : List.of());
+    assertThat(database.query("SELECT payload FROM outbox")).containsExactly(payload);
   }
 
   @Test
@@ -128,7 +128,7 @@ class CallsIT {
         });
 
     assertThat(relayed()).containsExactly("before", "between", "released", "after");
-    assertThat(rows()).isEqualTo(mode == OutboxMode.RETAINED ? "4" : "0");
+    assertThat(rows()).isEqualTo("4");
   }
 
   @Test

@@ -3,16 +3,15 @@ package org.outboxconnect.client;
 /**
  * What a relay reads of one change.
  *
- * @param kind what the event came as, or that a row of the outbox went
+ * @param kind whether the row was inserted or deleted
  * @param event the event; of a delete only the id is known
  */
 public record DecodedChange(Kind kind, DecodedEvent event) {
 
-  /** How an event can travel in the WAL. */
+  /** The changes of a row that a publication can select. */
   public enum Kind {
     INSERT,
-    DELETE,
-    MESSAGE
+    DELETE
   }
 
   /** An event as PostgreSQL renders it. */

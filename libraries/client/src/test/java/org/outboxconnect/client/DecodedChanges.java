@@ -2,10 +2,7 @@ package org.outboxconnect.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -19,15 +16,14 @@ import org.outboxconnect.client.DecodedChange.DecodedEvent;
 import org.outboxconnect.client.DecodedChange.Kind;
 
 /**
- * What a relay reads from slot {@code outbox}: rows and messages of committed transactions, in the
+ * What a relay reads from slot {@code outbox}: the rows of committed transactions, in the
  * order of commits, by pgoutput's protocol version 1.
  */
 final class DecodedChanges {
 
   private static final String READ =
       "SELECT data FROM pg_logical_slot_get_binary_changes('outbox', NULL, NULL,"
-          + " 'proto_version', '1', 'publication_names', ?, 'messages', 'true')";
-  private static final String PREFIX = "outbox.";
+          + " 'proto_version', '1', 'publication_names', ?)";
 
   private final List<DecodedChange> changes = new ArrayList<>();
   private List<String> columns = List.of();
@@ -55,7 +51,6 @@ final class DecodedChanges {
       case 'R' -> columns = relation(message);
       case 'I' -> add(Kind.INSERT, row(message));
       case 'D' -> add(Kind.DELETE, row(message));
-      case 'M' -> message(message);
       default -> throw new AssertionError("Unexpected change of type " + type);
     }
   }
@@ -97,43 +92,6 @@ final class DecodedChanges {
       row.put(columns.get(i), message.get() == 't' ? text(message) : null);
     }
     return row;
-  }
-
-  private void message(ByteBuffer message) {
-    boolean transactional = message.get() == 1;
-    message.getLong(); // its position in the WAL
-    String prefix = name(message);
-    String json = text(message);
-    if (!prefix.startsWith(PREFIX)) {
-      return; // of somebody else
-    }
-    if (!transactional) {
-      throw new AssertionError("A message outside of the transaction: " + prefix);
-    }
-    add(Kind.MESSAGE, members(json));
-  }
-
-  /** The members of a flat object; a value that is no text is taken exactly as it stands. */
-  private static Map<String, String> members(String json) {
-    Map<String, String> members = new HashMap<>();
-    try (JsonParser parser = new JsonFactory().createParser(json)) {
-      parser.nextToken();
-      for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
-        boolean raw = name.equals("payload") || name.equals("headers");
-        parser.nextToken();
-        int start = (int) parser.currentTokenLocation().getCharOffset();
-        parser.skipChildren();
-        parser.finishToken();
-        members.put(
-            name,
-            raw
-                ? json.substring(start, (int) parser.currentLocation().getCharOffset())
-                : parser.getText());
-      }
-    } catch (IOException e) {
-      throw new AssertionError("Not the JSON of an event: " + json, e);
-    }
-    return members;
   }
 
   private static String text(ByteBuffer message) {

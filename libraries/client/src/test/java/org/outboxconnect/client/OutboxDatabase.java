@@ -43,7 +43,6 @@ public final class OutboxDatabase implements BeforeAllCallback, AfterAllCallback
   @Override
   public void beforeAll(ExtensionContext context) throws SQLException {
     database.beforeAll(context);
-    execute("SELECT outbox_set_relay('unknown', messages => true)");
   }
 
   @Override

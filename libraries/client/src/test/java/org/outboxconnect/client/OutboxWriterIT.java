@@ -60,7 +60,7 @@ class OutboxWriterIT {
   }
 
   @Test
-  void should_leave_an_insert_for_the_relay_and_no_row_when_committed() throws SQLException {
+  void should_leave_an_insert_and_a_pending_row_for_the_relay_when_committed() throws SQLException {
     OutboxEvent event =
         anEvent()
             .payloadJson("{\"b\":2,\"aa\":1.10,\"text\":\"\\u00e9 😀 \\\" ' \\\\ {}\"}")
@@ -82,7 +82,8 @@ class OutboxWriterIT {
                 "OrderPlaced",
                 "{\"b\": 2, \"aa\": 1.10, \"text\": \"é 😀 \\\" ' \\\\ {}\"}",
                 "{\"quote\": \"a\\\"b\\\\c\\n😀\", \"traceparent\": \"00-1\"}"));
-    assertThat(database.query(EVENT_TYPES)).isEmpty();
+    assertThat(database.query("SELECT id FROM outbox WHERE transient AND published_at IS NULL"))
+        .containsExactly(event.id().toString());
   }
 
   @Test

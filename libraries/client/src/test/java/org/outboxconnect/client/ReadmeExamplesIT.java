@@ -36,7 +36,7 @@ class ReadmeExamplesIT {
         .isInstanceOf(SQLException.class);
 
     assertThat(database.query("SELECT id FROM orders")).containsExactly("42");
-    // There is no slot in this database, so the row is kept.
+    // No relay runs, so the row is still there.
     assertThat(
             database.query(
                 "SELECT aggregate_id || payload FROM outbox WHERE aggregate_id IN ('42', '43')"))

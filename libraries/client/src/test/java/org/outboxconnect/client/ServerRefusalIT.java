@@ -40,8 +40,6 @@ class ServerRefusalIT {
     database.execute("SELECT outbox_create('public', 'strict')");
     database.execute(
         "ALTER TABLE strict ADD CONSTRAINT only_orders CHECK (event_type LIKE 'Order%')");
-    database.execute(
-        "SELECT outbox_set_relay('unknown', true, 'strict')"); // so that strict_emit knows it
     database.execute("CREATE ROLE stranger LOGIN PASSWORD 'stranger'");
     database.execute("CREATE TABLE business (id int PRIMARY KEY DEFERRABLE INITIALLY DEFERRED)");
   }
@@ -104,11 +102,8 @@ class ServerRefusalIT {
 
     assertThat(refusal.constraint()).contains("only_orders");
     assertNoValues(refusal, "23514");
-    if (mode != OutboxMode.WAL_MESSAGE) { // of a message, the server shows nothing at all
-      assertThat(refusal)
-          .hasMessageContaining("event [index 1, id %s] violates", batch.get(1).id());
-      assertThat(refusal.eventIndex()).hasValue(1);
-    }
+    assertThat(refusal).hasMessageContaining("event [index 1, id %s] violates", batch.get(1).id());
+    assertThat(refusal.eventIndex()).hasValue(1);
   }
 
   @ParameterizedTest
@@ -140,6 +135,33 @@ class ServerRefusalIT {
     assertThat(refusal.eventId()).isEqualTo(event.id());
     assertThat(refusal.eventIndex()).hasValue(1);
     assertNoValues(refusal, "23505");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = "RETAINED", mode = EnumSource.Mode.EXCLUDE)
+  void should_refuse_a_transient_event_with_a_pending_id_only_under_polling(OutboxMode mode)
+      throws SQLException {
+    OutboxWriter writer = OutboxWriter.builder().mode(mode).table("strict").build();
+    OutboxEvent event = anEvent().build();
+    try (Connection connection = database.begin()) {
+      writer.append(connection, event);
+      writer.append(connection, event);
+      writer.appendAll(connection, List.of(anEvent().build(), event));
+      connection.commit();
+    }
+    assertThat(
+            database.query(
+                "SELECT coalesce(headers ->> '__outbox.eventId', id::text) FROM strict"))
+        .filteredOn(event.id().toString()::equals)
+        .hasSize(3);
+
+    database.execute("SELECT outbox_set_relay('polling', 'strict')");
+    try {
+      assertThat(refusal(DuplicateEventException.class, writer, List.of(event)).eventId())
+          .isEqualTo(event.id());
+    } finally {
+      database.execute("SELECT outbox_set_relay('unknown', 'strict')");
+    }
   }
 
   @Test
@@ -245,7 +267,7 @@ class ServerRefusalIT {
   }
 
   @ParameterizedTest
-  @EnumSource(names = "WAL_MESSAGE", mode = EnumSource.Mode.EXCLUDE) // that has no row
+  @EnumSource
   void should_tell_when_a_trigger_takes_events_away(OutboxMode mode) throws SQLException {
     trigger("IF NEW.aggregate_id = 'gone' THEN RETURN NULL; END IF; RETURN NEW");
 
@@ -268,7 +290,6 @@ class ServerRefusalIT {
   void should_say_what_to_run_when_there_is_no_partition_for_the_day(OutboxMode mode)
       throws SQLException {
     database.execute("SELECT outbox_create_partitioned('public', 'daily', 0)");
-    database.execute("DROP PUBLICATION outbox"); // so that a message becomes a row
     try {
       database.execute(
           "DO $$ BEGIN EXECUTE format('DROP TABLE %s', (SELECT partition FROM"

@@ -103,7 +103,8 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
 
   /**
    * Marks the rows that a CDC relay has delivered as published, and returns the number of marked
-   * rows. A polling relay marks its rows itself, so this method does nothing for a polled outbox.
+   * rows. This does nothing where the relay marks its rows itself: under polling, and from schema
+   * version 37 on.
    */
   long markPublished(String quotedTable) throws SQLException;
 

@@ -24,12 +24,6 @@ import org.outboxconnect.sql.internal.Table;
  * the outbox table. That needs the privileges of the table's owner. The table of the one-table
  * setup works too, with or without a replication slot.
  *
- * <p>If the outbox's relay is configured for logical decoding messages, events in the mode {@code
- * WAL_MESSAGE} bypass the table and its triggers. The recorder then reads a temporary replication
- * slot instead. For that, the recorder's database role also needs {@code REPLICATION}, and needs
- * {@code CREATE} on the database in order to create a publication. The slot and the publication are
- * dropped on close.
- *
  * <p>A PostgreSQL outbox normally accepts binary payloads and tombstones only after a connector has
  * enabled them. The recorder enables them itself, so that a test needs no connector. Use the
  * recorder on test databases only.
@@ -63,11 +57,13 @@ public final class OutboxRecorder implements AutoCloseable {
     Session session = new Session(connection);
     OutboxTable found = OutboxTable.find(session, name);
     this.table = found.name();
+    if (found.emitsMessages()) {
+      throw new IllegalStateException(
+          "Cannot record the events of [%s]: its schema is older than version 37, and writes logical decoding messages, which bypass the table. [Hint: run outboxctl install]"
+              .formatted(table));
+    }
     found.allowAllEvents(session, timeout);
-    this.feed =
-        found.emitsMessages()
-            ? new SlotFeed(session, found, timeout)
-            : new TriggerFeed(session, found, timeout);
+    this.feed = new TriggerFeed(session, found, timeout);
   }
 
   /** Starts to record table {@code outbox}. Holds one connection until {@link #close()}. */
@@ -210,9 +206,7 @@ public final class OutboxRecorder implements AutoCloseable {
           case "55P03" ->
               " [Hint: an open transaction blocks the start. Start the recorder before the test"
                   + " writes]";
-          case "42501" ->
-              " [Hint: connect as the owner of the outbox. If its relay reads logical decoding"
-                  + " messages, the role also needs REPLICATION, and CREATE on the database]";
+          case "42501" -> " [Hint: connect as the owner of the outbox]";
           default -> "";
         };
     return new IllegalStateException(

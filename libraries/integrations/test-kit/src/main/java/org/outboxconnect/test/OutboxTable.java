@@ -14,17 +14,14 @@ import org.outboxconnect.contract.internal.postgresql.Installations;
  * @param name the table's name, schema-qualified and quoted for SQL
  * @param triggerFunction the name of the trigger function that notifies the recorder of inserted
  *     rows, also schema-qualified and quoted
- * @param messagePrefix the prefix of this outbox's logical decoding messages
- * @param emitsMessages whether events in the write mode {@code WAL_MESSAGE} can be written as
- *     logical decoding messages, which bypass the table
+ * @param emitsMessages whether the outbox writes events of the mode {@code WAL_MESSAGE} as logical
+ *     decoding messages, which is possible before schema version 37
  */
-record OutboxTable(
-    long oid, String name, String triggerFunction, String messagePrefix, boolean emitsMessages) {
+record OutboxTable(long oid, String name, String triggerFunction, boolean emitsMessages) {
 
   private static final String QUERY =
       """
       SELECT class.oid, format('%I.%I', nspname, relname), format('%I.%I', nspname, relname || '_test_notify'),
-             concat('outbox.', nspname, '.', relname),
              current_setting('wal_level') = 'logical' AND EXISTS (
                SELECT FROM pg_proc WHERE pronamespace = relnamespace AND proname = relname || '_emit'
                  AND prosrc LIKE '%pg_logical_emit_message(%')
@@ -91,12 +88,7 @@ record OutboxTable(
     return session.query(
         QUERY + condition,
         row ->
-            new OutboxTable(
-                row.getLong(1),
-                row.getString(2),
-                row.getString(3),
-                row.getString(4),
-                row.getBoolean(5)),
+            new OutboxTable(row.getLong(1), row.getString(2), row.getString(3), row.getBoolean(4)),
         PART.matcher(table).replaceAll("\"$1$2\""));
   }
 

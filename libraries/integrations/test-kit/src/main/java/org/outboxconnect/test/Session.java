@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.test.internal.StoredEvents;
@@ -21,18 +20,10 @@ record Session(Connection connection) {
   private static final String EVENT =
       """
       SELECT id, aggregate_type, aggregate_id, event_type, coalesce(payload, 'null')::text,
-             ARRAY(SELECT ARRAY[key, value] FROM jsonb_each_text(headers)
-                   WHERE value IS NOT NULL AND key <> '__outbox.id')
-      FROM %s
+             ARRAY(SELECT ARRAY[key, value] FROM jsonb_each_text(headers) WHERE value IS NOT NULL)
+      FROM jsonb_to_record(?::jsonb)
+        AS event (id uuid, aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb)
       """;
-  private static final String FROM_JSON =
-      EVENT.formatted(
-          "jsonb_to_record(?::jsonb) AS event (id uuid, aggregate_type text, aggregate_id text,"
-              + " event_type text, payload jsonb, headers jsonb)");
-  private static final String FROM_COLUMNS =
-      EVENT.formatted(
-          "(VALUES (?::uuid, ?, ?, ?, ?::jsonb, ?::jsonb))"
-              + " AS event (id, aggregate_type, aggregate_id, event_type, payload, headers)");
 
   /** Runs one or more statements as one transaction. */
   void execute(String sql) throws SQLException {
@@ -57,23 +48,7 @@ record Session(Connection connection) {
    * parsing runs in PostgreSQL, so that this class needs no JSON library.
    */
   CommittedEvent eventOf(String json) throws SQLException {
-    return event(FROM_JSON, json);
-  }
-
-  /**
-   * Parses an event from a row of an outbox table. The map has the text of each column, by column
-   * name.
-   */
-  CommittedEvent eventOf(Map<String, String> row) throws SQLException {
-    return event(
-        FROM_COLUMNS,
-        Stream.of("id", "aggregate_type", "aggregate_id", "event_type", "payload", "headers")
-            .map(row::get)
-            .toArray());
-  }
-
-  private CommittedEvent event(String sql, Object... parameters) throws SQLException {
-    return query(sql, Session::readEvent, parameters).get(0);
+    return query(EVENT, Session::readEvent, json).get(0);
   }
 
   private static CommittedEvent readEvent(ResultSet row) throws SQLException {

@@ -59,12 +59,6 @@ final class TriggerFeed implements EventFeed {
 
   @Override
   public List<CommittedEvent> read() throws SQLException {
-    if (OutboxTable.find(session, table.name()).emitsMessages()) {
-      throw new IllegalStateException(
-          ("Outbox [%s] began to write logical decoding messages after the recorder started, so"
-                  + " events may be missing. [Hint: start the recorder after the relay]")
-              .formatted(table.name()));
-    }
     // Send an empty notification, to make sure that the notifications of all earlier commits have
     // arrived. PostgreSQL queues the empty notification behind them, and delivers it to this
     // connection at once. So the earlier notifications have arrived when the statement returns.

@@ -46,18 +46,11 @@ class OutboxRecorderIT {
 
   private DataSource dataSource;
 
-  /** The state of the database, and how many of one event per write mode stay in the table. */
+  /** The state of the database. */
   enum Setup {
-    STOCK_SERVER(3),
-    POLLING(3),
-    CDC(1),
-    CDC_WITH_MESSAGES(1);
-
-    final int keptRows;
-
-    Setup(int keptRows) {
-      this.keptRows = keptRows;
-    }
+    STOCK_SERVER,
+    POLLING,
+    CDC
   }
 
   @BeforeAll
@@ -150,14 +143,14 @@ class OutboxRecorderIT {
       assertThat(types(recorder.events())).containsExactly("First", "Second", "Third");
     }
 
-    assertThat(value("SELECT count(*) FROM outbox")).isEqualTo(String.valueOf(setup.keptRows));
+    assertThat(value("SELECT count(*) FROM outbox")).isEqualTo("3");
     assertThat(slots()).isEqualTo(slots);
     assertThat(value("SELECT count(*) FROM pg_publication WHERE pubname <> 'outbox'"))
         .isEqualTo("0");
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"STOCK_SERVER", "CDC_WITH_MESSAGES"})
+  @EnumSource(names = {"STOCK_SERVER", "CDC"})
   void should_report_the_text_that_a_relay_sends(Setup setup) throws SQLException {
     use(setup);
     String text = "\uD83D\uDE00".repeat(6000) + " last ' \\\\ \\\"";
@@ -185,16 +178,14 @@ class OutboxRecorderIT {
     }
   }
 
-  @ParameterizedTest
-  @EnumSource(names = {"CDC", "CDC_WITH_MESSAGES"})
-  void should_record_only_its_own_outbox_also_if_that_is_partitioned(Setup setup)
-      throws SQLException {
-    use(setup);
-    String schema = "Sales " + setup;
+  @Test
+  void should_record_only_its_own_outbox_also_if_that_is_partitioned() throws SQLException {
+    use(Setup.CDC);
+    String schema = "Sales EU";
     String table = '"' + schema + "\".events";
     run("CREATE SCHEMA \"" + schema + '"');
     value("SELECT outbox_create_partitioned(?, 'events')", schema);
-    value("SELECT outbox_set_relay('cdc', ?, ?::regclass)", setup != Setup.CDC, table);
+    value("SELECT outbox_set_relay('cdc', ?::regclass)", table);
 
     try (OutboxRecorder recorder = OutboxRecorder.start(dataSource, schema + ".events");
         OutboxRecorder other = OutboxRecorder.start(dataSource)) {
@@ -207,7 +198,7 @@ class OutboxRecorderIT {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"STOCK_SERVER", "CDC_WITH_MESSAGES"})
+  @EnumSource(names = {"STOCK_SERVER", "CDC"})
   void should_fail_clearly_if_the_transaction_is_never_committed(Setup setup) throws SQLException {
     use(setup);
     OutboxRecorder.start(dataSource).close();
@@ -238,19 +229,25 @@ class OutboxRecorderIT {
   }
 
   @Test
-  void should_fail_instead_of_missing_messages_that_were_enabled_later() throws SQLException {
+  void should_show_the_own_id_of_a_transient_event_whose_id_was_pending() throws SQLException {
     use(Setup.CDC);
+    OutboxEvent event = event("Repeated");
 
     try (OutboxRecorder recorder = OutboxRecorder.start(dataSource)) {
-      use(Setup.CDC_WITH_MESSAGES);
+      commit(OutboxMode.TRANSIENT, event);
+      commit(OutboxMode.TRANSIENT, event);
 
-      assertThatThrownBy(recorder::events).hasMessageContaining("after the relay");
+      assertThat(value("SELECT count(DISTINCT id) FROM outbox WHERE event_type = 'Repeated'"))
+          .isEqualTo("2");
+      CommittedEvent expected = CommittedEvent.of(event, dataSource);
+      assertThat(recorder.events()).containsExactly(expected, expected);
     }
   }
 
   @Test
   void should_explain_why_it_cannot_start() throws SQLException {
-    use(Setup.CDC_WITH_MESSAGES);
+    use(Setup.CDC);
+    run("DROP FUNCTION IF EXISTS outbox_test_notify CASCADE");
     run("CREATE ROLE service LOGIN PASSWORD 'service' IN ROLE outbox_writer");
     PGSimpleDataSource service = new PGSimpleDataSource();
     service.setUrl(logical.jdbcUrl());
@@ -259,13 +256,13 @@ class OutboxRecorderIT {
 
     assertThatThrownBy(() -> OutboxRecorder.start(dataSource, "inbox"))
         .hasMessageContaining("[inbox] is not an outbox");
-    assertThatThrownBy(() -> OutboxRecorder.start(service)).hasMessageContaining("REPLICATION");
+    assertThatThrownBy(() -> OutboxRecorder.start(service))
+        .hasMessageContaining("connect as the owner");
     try (Connection connection = begin()) {
       append(connection, OutboxMode.RETAINED, event("Open"));
       assertThatThrownBy(() -> OutboxRecorder.start(dataSource, "outbox", SHORT))
           .hasMessageContaining("an open transaction blocks the start");
     }
-    assertThat(value("SELECT count(*) FROM pg_publication")).isEqualTo("1");
   }
 
   @Test
@@ -286,7 +283,7 @@ class OutboxRecorderIT {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"STOCK_SERVER", "CDC_WITH_MESSAGES"})
+  @EnumSource(names = {"STOCK_SERVER", "CDC"})
   void should_decode_bytes_and_tombstones_without_a_connector(Setup setup) throws SQLException {
     use(setup);
     run("UPDATE outbox_registry SET binary_payloads = false; SELECT outbox_regenerate('outbox')");
@@ -334,10 +331,7 @@ class OutboxRecorderIT {
   private void use(Setup setup) throws SQLException {
     dataSource = (setup == Setup.STOCK_SERVER ? stock : logical).dataSource();
     if (setup != Setup.STOCK_SERVER) {
-      value(
-          "SELECT outbox_set_relay(?, ?)",
-          setup == Setup.POLLING ? "polling" : "cdc",
-          setup == Setup.CDC_WITH_MESSAGES);
+      value("SELECT outbox_set_relay(?)", setup == Setup.POLLING ? "polling" : "cdc");
     }
   }
 

@@ -49,7 +49,7 @@ public record PostgresExpiry(
 
   /**
    * Sets {@code published_at} on the {@code RETAINED} rows that a CDC relay has delivered, and
-   * returns their number.
+   * returns their number. From schema version 37 on, the relay marks them, and the result is 0.
    */
   public long markPublished() throws SQLException {
     return repeat("SELECT %s.outbox_mark_published(outbox => ?::regclass)", table);
@@ -67,6 +67,7 @@ public record PostgresExpiry(
     }
     Queries.run(
         connection, "SELECT %s.outbox_create_partitions(?::regclass)".formatted(home), table);
+    // Before schema version 37, a partition must stay until these slots have passed it.
     String slots =
         "SELECT ARRAY(SELECT slot_name FROM %s.outbox_shards WHERE outbox_table = ?::regclass AND relay <> 'polling')::text"
             .formatted(home);

@@ -27,10 +27,12 @@ public final class StoredEvents {
   public static CommittedEvent decode(OutboxWriter.Row row, Map<String, String> members) {
     Map<String, String> headers = new HashMap<>(members);
     PayloadFormat format = PayloadFormat.named(headers.remove(PayloadFormat.MARKER));
+    // A replayed event has a row with a new ID, and so has a transient one whose ID was taken.
+    String id = members.getOrDefault("__outbox.eventId", row.id());
+    headers.keySet().removeIf(name -> name.startsWith("__outbox."));
     Envelope envelope = Envelopes.read(format, row.payload());
     Envelope.Original original = envelope == null ? null : envelope.original();
     if (original != null) {
-      headers.keySet().removeIf(name -> name.startsWith("__outbox."));
       Envelopes.forEachHeader(
           original.headers(),
           (name, value) ->
@@ -38,7 +40,7 @@ public final class StoredEvents {
                   name, (same, earlier) -> value == null ? null : new String(value, UTF_8)));
     }
     return new CommittedEvent(
-        UUID.fromString(row.id()),
+        UUID.fromString(id),
         row.aggregateType(),
         row.aggregateId(),
         row.eventType(),
