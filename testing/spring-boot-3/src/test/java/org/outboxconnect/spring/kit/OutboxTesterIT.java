@@ -107,7 +107,6 @@ class OutboxTesterIT {
   @Autowired private TransactionTemplate transaction;
   @Autowired private JdbcTemplate jdbc;
 
-  /** The slot makes the default write mode leave no row. */
   @DynamicPropertySource
   static void database(DynamicPropertyRegistry registry) throws SQLException {
     Servers.Database database = Servers.newDatabase();
@@ -115,15 +114,13 @@ class OutboxTesterIT {
     JdbcTemplate setup = new JdbcTemplate(dataSource);
     try (Connection connection = dataSource.getConnection()) {
       SchemaScripts.OUTBOX.apply(connection);
-      setup.execute("SELECT outbox_create('public', 'outbox', slot_name => 'tester')");
-      SchemaScripts.ADMIN.apply(connection);
     }
     setup.execute("CREATE TABLE shipments (order_id text)");
     database.properties().forEach((name, value) -> registry.add(name, () -> value));
   }
 
   @Test
-  void should_see_order_placed_in_the_default_mode_although_the_table_is_empty() {
+  void should_see_order_placed_although_a_relay_has_deleted_its_row() {
     transaction.executeWithoutResult(
         status -> outbox.publishAll(List.of(placed, new OrderPaid(placed.orderId()))));
     transaction.executeWithoutResult(
@@ -131,10 +128,11 @@ class OutboxTesterIT {
           outbox.publish(new OrderPlaced("rolled-back", BigDecimal.ONE, Instant.now()));
           status.setRollbackOnly();
         });
+    assertThat(jdbc.update("DELETE FROM outbox WHERE aggregate_id = ?", placed.orderId()))
+        .isPositive();
 
     assertThat(tester.committed(OrderPlaced.class)).containsExactly(placed);
     assertThat(tester.committed()).hasSize(2);
-    assertThat(jdbc.queryForObject("SELECT count(*) FROM outbox", Long.class)).isZero();
   }
 
   @Test

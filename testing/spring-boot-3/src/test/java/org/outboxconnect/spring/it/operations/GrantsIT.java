@@ -196,7 +196,7 @@ class GrantsIT {
 
     assertThat(granted(other)).containsExactly("outbox_events");
     assertThat(admin.queryForList(UNREADABLE, String.class, other))
-        .contains("outbox", "outbox_marks", "inbox_parked");
+        .contains("outbox", "outbox_held", "inbox_parked");
     assertThat(admin.queryForList(UNREADABLE, String.class, service)).isEmpty();
 
     Pattern.compile("`(GRANT SELECT [^`]* TO %s)`".formatted(other))

@@ -19,6 +19,7 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.schema.internal.MigrationRefusal;
 import org.outboxconnect.schema.internal.SchemaPart;
 import org.outboxconnect.schema.internal.WidePublications;
 import org.outboxconnect.spring.internal.OutboxProperties;
@@ -372,7 +373,13 @@ public final class Migrations implements InitializingBean {
       }
       return result.from() != result.to();
     } catch (SQLException e) {
-      if ("42501".equals(e.getSQLState()) && worksWithoutUpgrade(database, scripts, schema)) {
+      if (MigrationRefusal.of(e).isPresent()) {
+        // The refusal's message has the remedy, which only an administrator can apply.
+        LOG.warn(
+            "A migration of the %s has refused to run, and has changed nothing. The service starts and writes its events on the previous schema. %s"
+                .formatted(name, e.getMessage()));
+        return false;
+      } else if ("42501".equals(e.getSQLState()) && worksWithoutUpgrade(database, scripts, schema)) {
         LOG.warn(
             "The role may not upgrade the %s, which works without that. [Hint: run outboxctl install%s]"
                 .formatted(name, scripts == SchemaScripts.INBOX ? " --inbox-only" : ""));

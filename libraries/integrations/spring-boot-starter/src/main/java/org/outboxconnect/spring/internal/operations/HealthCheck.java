@@ -103,7 +103,7 @@ final class HealthCheck {
     OutboxAdmin.Status status = outbox.status();
     OutboxAdmin.Relay relay = status.relay();
     details.put("relay", relay.kind());
-    if (relay.reportsProgress() || relay.fallbackRows() > 0) {
+    if (relay.reportsProgress() || status.waiting() > 0) {
       details.put("maxEventAgeSeconds", status.oldestAge().toSeconds());
     }
     if (relay.problemCode() != null) {
