@@ -6,13 +6,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.bench.embedded.EmbeddedBenchmark;
 import org.outboxconnect.bench.inbox.InboxBenchmark;
 import org.outboxconnect.bench.outboxctl.OutboxctlBenchmark;
-import org.outboxconnect.bench.outboxctl.SpillBenchmark;
 import org.outboxconnect.bench.page.BenchmarkPage;
 import org.outboxconnect.bench.pairing.Benchmark;
 import org.outboxconnect.bench.pairing.PairedRuns;
@@ -61,15 +61,7 @@ final class BenchCommand implements Callable<Integer> {
 
   private static final List<String> BUILT =
       List.of(
-          "pipeline",
-          "writer",
-          "smt",
-          "inbox",
-          "polling",
-          "embedded",
-          "outboxctl",
-          "spill",
-          "recovery");
+          "pipeline", "writer", "smt", "inbox", "polling", "embedded", "outboxctl", "recovery");
   private static final int BACKLOG = 150_000;
   private static final Map<String, Integer> EVENTS =
       Map.ofEntries(
@@ -79,11 +71,9 @@ final class BenchCommand implements Callable<Integer> {
           Map.entry("smt", 50_000),
           Map.entry("inbox", 100_000),
           Map.entry("outboxctl", 2_000_000),
-          Map.entry("spill", 200_000),
           Map.entry("recovery", 300_000));
 
-  private static final Map<String, Integer> PAIRS =
-      Map.of("outboxctl", 3, "spill", 3, "recovery", 1);
+  private static final Map<String, Integer> PAIRS = Map.of("outboxctl", 3, "recovery", 1);
 
   /** Of JMH, with 20,000 records each. */
   private static final int ITERATIONS = 50;
@@ -114,9 +104,8 @@ final class BenchCommand implements Callable<Integer> {
             + " batch loop, Namastack, gruelbox and Spring Modulith: the higher, the better. Latency"
             + " at 200 events/s against the same libraries: the lower, the better. Also ten times the backlog with a heap of 128 MB.",
         "outboxctl: seconds for an audit with a heap of 256 MB, and events per second of a replay"
-            + " through each relay, by the packaged jar. Then it runs spill.",
-        "spill: seconds for outboxctl spill with a heap of 128 MB, against writing the events in calls of 100, and ten times as many: the lower, the better. Their drain against streaming: the higher, the better.",
-        "recovery: the drain of restored safety copies, spilled events and held events, once each, and of ten times as many: the higher, the better. Also the drain from the slot, and the longest time of outboxctl status."
+            + " through each relay, by the packaged jar.",
+        "recovery: the drain from the table after a lost slot, and of held events, once each, and of ten times as many: the higher, the better. Also the drain from the slot, and the longest time of outboxctl status."
       })
   private String name = "";
 
@@ -137,7 +126,7 @@ final class BenchCommand implements Callable<Integer> {
       paramLabel = "N",
       description =
           "Events of a backlog, default 150000 (smt: 50000, inbox and polling: 100000, embedded: 20000, outboxctl:"
-              + " 2000000, of which up to 100000 are replayed, and a tenth spilled; spill: 200000; recovery: 300000); writer: of a series with"
+              + " 2000000, of which up to 100000 are replayed; recovery: 300000); writer: of a series with"
               + " ten in a call, default 20000, the other series make as many calls. JMH has its own"
               + " number.")
   private @Nullable Integer eventsOption;
@@ -145,7 +134,7 @@ final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--pairs",
       paramLabel = "N",
-      description = "Counted pairs; default 5 (outboxctl and spill: 3; recovery: only 1).")
+      description = "Counted pairs; default 5 (outboxctl: 3; recovery: only 1).")
   private @Nullable Integer pairsOption;
 
   @Option(
@@ -169,6 +158,12 @@ final class BenchCommand implements Callable<Integer> {
   private boolean held;
 
   @Option(
+      names = "--backlogs",
+      description =
+          "pipeline: only the drains against Debezium: through the slot with each reader, and from the table after a lost slot. Every second pair also drains ten times the events.")
+  private boolean backlogs;
+
+  @Option(
       names = "--live",
       description =
           "pipeline: instead, latency and the database's CPU time against Debezium, at 500 events/s, and the drain of the one-table setup.")
@@ -179,7 +174,7 @@ final class BenchCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "KIND",
       description =
-          "recovery: only these backlogs, of slot, copies, large_copies, spilled, large_spilled, held and large_held. Such a run resumes only with --update-docs.")
+          "recovery: only these backlogs, of slot, table, large_table, held and large_held. Such a run resumes only with --update-docs.")
   private List<Kind> kinds = new ArrayList<>();
 
   @Option(
@@ -189,7 +184,7 @@ final class BenchCommand implements Callable<Integer> {
       description =
           "pipeline, for tuning: only drain these sides, --pairs times after a warm-up, and"
               + " print CPU time per event by thread group. Sides: ours, direct, debezium, bare,"
-              + " exactly_once, wal_message, direct_message, plain_path.")
+              + " exactly_once, plain_path.")
   private List<Contender> drains = new ArrayList<>();
 
   @Option(
@@ -230,19 +225,12 @@ final class BenchCommand implements Callable<Integer> {
     requireValidCombination();
     events = eventsOption == null ? EVENTS.getOrDefault(name, BACKLOG) : eventsOption;
     name = store == null ? name : name + "_" + store;
-    int exitCode = run();
-    if (name.equals("outboxctl")) {
-      name = "spill";
-      events = quick ? events : Math.max(2, events / 10);
-      exitCode = Math.max(exitCode, run());
-    }
-    return exitCode;
+    return run();
   }
 
   private int run() throws Exception {
     CommittedFigures committed =
-        new CommittedFigures(
-            root.resolve("testing/benchmarks/figures"), live ? name + "_live" : name);
+        new CommittedFigures(root.resolve("testing/benchmarks/figures"), name + suffix("_"));
     if (quick) {
       events = Math.min(events, 2_000);
       pairs = 1;
@@ -294,6 +282,10 @@ final class BenchCommand implements Callable<Integer> {
     if (live && (!name.equals("pipeline") || held)) {
       throw new ParameterException(spec.commandLine(), "--live needs pipeline without --held");
     }
+    if (backlogs && (!name.equals("pipeline") || held || live)) {
+      throw new ParameterException(
+          spec.commandLine(), "--backlogs needs pipeline without --held and --live");
+    }
     if (held && (!name.equals("pipeline") || updateDocs)) {
       throw new ParameterException(
           spec.commandLine(), "--held needs pipeline without --update-docs");
@@ -317,8 +309,7 @@ final class BenchCommand implements Callable<Integer> {
         root.resolve("testing/benchmarks/target/results")
             .resolve(
                 name
-                    + (held ? "-held" : "")
-                    + (live ? "-live" : "")
+                    + suffix("-")
                     + (isSelection ? "-kinds" : "")
                     + (quick ? "-quick" : "")
                     + ".txt");
@@ -346,13 +337,22 @@ final class BenchCommand implements Callable<Integer> {
       case "polling_mongodb" -> new MongoBenchmark(events);
       case "embedded" -> new EmbeddedBenchmark(root, events, progress);
       case "outboxctl" -> new OutboxctlBenchmark(root, events, progress);
-      case "spill" -> new SpillBenchmark(root, events, progress);
       case "smt" -> new SmtBenchmark(root, events, quick ? 3 : ITERATIONS, progress);
       default -> new PipelineBenchmark(root, events, quick, scope(), progress);
     };
   }
 
+  /** What a part of the pipeline benchmark adds to the names of its files. */
+  private String suffix(String separator) {
+    return scope() == PipelineBenchmark.Scope.ALL
+        ? ""
+        : separator + scope().name().toLowerCase(Locale.ROOT);
+  }
+
   private PipelineBenchmark.Scope scope() {
+    if (backlogs) {
+      return PipelineBenchmark.Scope.BACKLOGS;
+    }
     if (held) {
       return PipelineBenchmark.Scope.HELD;
     }

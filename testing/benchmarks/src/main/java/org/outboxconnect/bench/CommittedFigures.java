@@ -27,7 +27,7 @@ final class CommittedFigures {
         "# %s, ./bench.sh %s --pairs %d, one complete run on %d cores, Java %d"
             .formatted(
                 LocalDate.now(ZoneOffset.UTC),
-                benchmark.replace("_live", " --live").replace("_", " --store "),
+                benchmark.replace("pipeline_", "pipeline --").replace("_", " --store "),
                 pairs,
                 Runtime.getRuntime().availableProcessors(),
                 Runtime.version().feature()));

@@ -21,7 +21,7 @@ class BenchCommandTest {
     assertThat(err.toString())
         .contains(
             "[everything]",
-            "[pipeline, writer, smt, inbox, polling, embedded, outboxctl, spill, recovery]");
+            "[pipeline, writer, smt, inbox, polling, embedded, outboxctl, recovery]");
   }
 
   @Test
@@ -41,7 +41,7 @@ class BenchCommandTest {
 
   @Test
   void should_refuse_kinds_outside_recovery_and_pairs_within_it() {
-    assertThat(run("spill", "--kinds", "copies")).isEqualTo(2);
+    assertThat(run("outboxctl", "--kinds", "table")).isEqualTo(2);
     assertThat(run("recovery", "--pairs", "2")).isEqualTo(2);
     assertThat(err.toString()).contains("--kinds needs recovery");
   }

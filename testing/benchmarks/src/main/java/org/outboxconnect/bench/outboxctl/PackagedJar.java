@@ -5,45 +5,30 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.outboxconnect.stack.EmbeddedStack;
 import org.outboxconnect.stack.postgres.PostgresServer;
 
 /** Runs {@code outboxctl.jar} against one database. */
 public record PackagedJar(Path root, EmbeddedStack stack, String database, int heapMegabytes) {
 
-  private static final Pattern PEAK = Pattern.compile("VmHWM:\\s*(\\d+) kB");
-
-  /** From the start of the JVM to its end. */
-  public record Cost(double seconds, double peakMegabytes) {}
-
   /** Requires success and an expected output. */
-  public Cost run(String expected, String... arguments) throws IOException, InterruptedException {
-    return execute(0, expected, arguments);
+  public void run(String expected, String... arguments) throws IOException, InterruptedException {
+    execute(0, expected, arguments);
   }
 
   /** Also accepts the exit code for findings. */
-  public Cost runWithFindings(String expected, String... arguments)
+  public void runWithFindings(String expected, String... arguments)
       throws IOException, InterruptedException {
-    return execute(1, expected, arguments);
+    execute(1, expected, arguments);
   }
 
-  private Cost execute(int highestExitCode, String expected, String... arguments)
+  private void execute(int highestExitCode, String expected, String... arguments)
       throws IOException, InterruptedException {
     Path log = root.resolve("testing/benchmarks/target/outboxctl-%s.log".formatted(arguments[0]));
-    long start = System.nanoTime();
     Process process = command(arguments).redirectOutput(log.toFile()).start();
-    double peak = 0;
-    do {
-      peak = Math.max(peak, peakMegabytes(process));
-    } while (!process.waitFor(50, TimeUnit.MILLISECONDS));
-    double seconds = (System.nanoTime() - start) / 1e9;
-    if (process.exitValue() > highestExitCode || !Files.readString(log).contains(expected)) {
+    if (process.waitFor() > highestExitCode || !Files.readString(log).contains(expected)) {
       throw new IOException("outboxctl did not report [%s]; see %s".formatted(expected, log));
     }
-    return new Cost(seconds, peak);
   }
 
   private ProcessBuilder command(String... arguments) {
@@ -65,15 +50,5 @@ public record PackagedJar(Path root, EmbeddedStack stack, String database, int h
   private String url(PostgresServer server) {
     return "postgres://%s:%s@%s:%d/%s"
         .formatted(server.user(), server.password(), server.host(), server.port(), database);
-  }
-
-  /** The largest resident size so far, or 0 once the process has ended. */
-  private static double peakMegabytes(Process process) {
-    try {
-      Matcher peak = PEAK.matcher(Files.readString(Path.of("/proc/" + process.pid(), "status")));
-      return peak.find() ? Long.parseLong(peak.group(1)) / 1024.0 : 0;
-    } catch (IOException ended) {
-      return 0;
-    }
   }
 }

@@ -1,5 +1,6 @@
 package org.outboxconnect.bench.outboxctl;
 
+import org.outboxconnect.bench.relay.SlotSide;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -62,10 +63,10 @@ record RetainedOutbox(Path root, EmbeddedStack stack, RelaySide side, String nam
     awaitRecords(events);
   }
 
-  /** Leaves the rows and the topic. */
+  /** Removes a CDC relay and its slot. Leaves the rows and the topic. */
   void stopRelay() throws SQLException {
     stack.connect().rest().delete(name);
-    side.clean(stack.postgres());
+    ((SlotSide) side).dropSlot(stack.postgres());
   }
 
   void run(String sql) throws SQLException {

@@ -16,7 +16,6 @@ final class DrainChart {
           new Bar("outbox-cdc.json", "ours_drain", OURS),
           new Bar("Direct reader", "direct_drain", OURS),
           new Bar("Exactly-once", "exactly_once_drain", OURS),
-          new Bar("WAL messages", "wal_message_drain", OURS),
           new Bar("Tuned Debezium", "debezium_drain", OTHER),
           new Bar("Bare loop, no checks", "bare_drain", OTHER));
 
@@ -27,8 +26,8 @@ final class DrainChart {
     StringBuilder svg =
         new StringBuilder(
             """
-    <svg xmlns="http://www.w3.org/2000/svg" width="700" height="247" font-family="sans-serif" font-size="14">
-    <rect width="700" height="247" fill="#fff"/>
+    <svg xmlns="http://www.w3.org/2000/svg" width="700" height="215" font-family="sans-serif" font-size="14">
+    <rect width="700" height="215" fill="#fff"/>
     <text x="12" y="24" font-weight="bold">Draining a backlog: events per second, median</text>
     """);
     for (int i = 0; i < BARS.size(); i++) {

@@ -9,8 +9,6 @@ public enum Contender {
   DEBEZIUM,
   BARE,
   EXACTLY_ONCE,
-  WAL_MESSAGE,
-  DIRECT_MESSAGE,
   PLAIN_PATH,
   /** Tuned for latency, so its drain is not reported. */
   LIVE_DEBEZIUM,

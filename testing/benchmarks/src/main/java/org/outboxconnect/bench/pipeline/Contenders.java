@@ -1,12 +1,10 @@
 package org.outboxconnect.bench.pipeline;
 
+import org.outboxconnect.bench.pairing.VoidRunException;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
-import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
@@ -23,7 +21,6 @@ import org.outboxconnect.bench.relay.RelayControl;
 import org.outboxconnect.bench.relay.RelayRun;
 import org.outboxconnect.bench.relay.RelaySide;
 import org.outboxconnect.bench.relay.RunningRelay;
-import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.stack.EmbeddedStack;
 import org.outboxconnect.stack.connect.ConnectorFile;
 
@@ -70,16 +67,27 @@ final class Contenders implements AutoCloseable {
     return new RelayRun(stack, side, name, control, PARTITIONS).measure(measurement);
   }
 
-  /** Drains a backlog, and returns the rate and the CPU times. */
+  /** Drains a backlog through the slot, and returns the rate and the CPU times, with the deletes. */
   Drain drain(Contender contender, RunningRelay relay, int backlog) throws Exception {
     DrainClock clock = new DrainClock();
     CpuByGroup cpu = new CpuByGroup(stack(contender), relay.pid());
-    relay.drain(backlog, clock.andThen(cpu));
-    Drain drain = new Drain(clock.eventsPerSecond(), cpu.microsPerEvent());
-    if (contender == Contender.WAL_MESSAGE || contender == Contender.DIRECT_MESSAGE) {
-      requireNoRows(contender, backlog);
+    long baseline = baseline(contender);
+    long end = relay.drain(backlog, clock.andThen(cpu));
+    Drain drain = new Drain(clock.eventsPerSecondUntil(end), cpu.microsPerEvent());
+    if (baseline(contender) != baseline) {
+      throw new VoidRunException("expected a drain through the slot, found one from the table");
     }
     return drain;
+  }
+
+  /** The position up to which our relay reads the table instead of its slot; 0 for other relays. */
+  private long baseline(Contender contender) throws IOException, SQLException {
+    if (!(sides.get(contender) instanceof OursSide)) {
+      return 0;
+    }
+    try (LiveDatabase database = openDatabase(contender)) {
+      return database.baseline();
+    }
   }
 
   /** Opens a connection to the database of a relay. The caller closes it. */
@@ -115,28 +123,11 @@ final class Contenders implements AutoCloseable {
         Contender.OURS, relay -> HeldDrain.measure(stack(Contender.OURS), relay, backlog));
   }
 
-  /**
-   * The writer falls back to rows when it may not send messages, which would measure another mode.
-   */
-  private void requireNoRows(Contender contender, int backlog) throws IOException, SQLException {
-    try (Connection connection =
-            stack(contender).postgres().dataSource(contender.label()).getConnection();
-        Statement statement = connection.createStatement();
-        ResultSet size = statement.executeQuery("SELECT pg_relation_size('outbox')")) {
-      size.next();
-      if (size.getLong(1) > 8192 + 100L * backlog) {
-        throw new IllegalStateException("Expected WAL messages, but the writer wrote rows");
-      }
-    }
-  }
-
   private RelaySide side(Contender contender) {
     return switch (contender) {
-      case OURS, BARE, PLAIN_PATH -> ours(contender, OutboxMode.TRANSIENT, "outbox-cdc.json");
-      case DIRECT -> ours(contender, OutboxMode.TRANSIENT, "outbox-cdc-direct.json");
-      case EXACTLY_ONCE -> ours(contender, OutboxMode.TRANSIENT, "outbox-cdc-exactly-once.json");
-      case WAL_MESSAGE, DIRECT_MESSAGE ->
-          ours(contender, OutboxMode.WAL_MESSAGE, "outbox-cdc-wal-message.json");
+      case OURS, BARE, PLAIN_PATH -> ours(contender, "outbox-cdc.json");
+      case DIRECT -> ours(contender, "outbox-cdc-direct.json");
+      case EXACTLY_ONCE -> ours(contender, "outbox-cdc-exactly-once.json");
       case ONE_TABLE -> new OneTableSide(root);
       case DEBEZIUM, LIVE_DEBEZIUM ->
           new StockSide(
@@ -146,17 +137,15 @@ final class Contenders implements AutoCloseable {
     };
   }
 
-  private RelaySide ours(Contender contender, OutboxMode mode, String file) {
+  private RelaySide ours(Contender contender, String file) {
     return new OursSide(
         contender.label(),
-        mode,
         root.resolve("connector-configs").resolve(file),
         packaged -> with(with(packaged, ownSettings(contender)), settings));
   }
 
   private static Map<String, String> ownSettings(Contender contender) {
     return switch (contender) {
-      case DIRECT_MESSAGE -> Map.of("reader", "direct");
       case PLAIN_PATH -> Map.of("fast.path.enabled", "false");
       case LIVE_DEBEZIUM -> Map.of("poll.interval.ms", "1", "producer.override.linger.ms", "0");
       default -> Map.of();

@@ -70,9 +70,8 @@ final class HeldDrain {
   private void drain(String prefix, int backlog) throws Exception {
     DrainClock clock = new DrainClock();
     CpuByGroup cpu = new CpuByGroup(stack, relay.pid());
-    relay.drain(backlog, clock.andThen(cpu));
-    values.merge(
-        prefix + "_" + PipelineLines.DRAIN, clock.eventsPerSecond(), (a, b) -> 2 * a * b / (a + b));
+    double rate = clock.eventsPerSecondUntil(relay.drain(backlog, clock.andThen(cpu)));
+    values.merge(prefix + "_" + PipelineLines.DRAIN, rate, (a, b) -> 2 * a * b / (a + b));
     cpu.microsPerEvent()
         .forEach(
             (group, micros) ->

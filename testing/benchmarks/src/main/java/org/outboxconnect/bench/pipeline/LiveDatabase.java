@@ -42,18 +42,17 @@ final class LiveDatabase implements AutoCloseable {
     return number("SELECT pg_snapshot_xmax(pg_current_snapshot())::text::bigint");
   }
 
-  /** Sets when the writers of the full installation store safety copies. */
-  void setCopyAfter(String time) throws SQLException {
-    number("SELECT count(*) FROM outbox_set_copy_after('%s')".formatted(time));
+  /** The position up to which our relay reads the table, or -1 if it has not stored one. */
+  long baseline() throws SQLException {
+    return number("SELECT coalesce(max(baseline), -1) FROM outbox_baselines");
   }
 
-  boolean hasCopies() throws SQLException {
-    return number("SELECT count(*) FROM (SELECT FROM outbox_copies LIMIT 1) AS first") > 0;
-  }
-
-  /** Waits until the connector has deleted all safety copies, which it does with a heartbeat. */
-  void awaitNoCopies() {
-    Wait.require("the safety copies to be deleted", Duration.ofMinutes(1), () -> !hasCopies());
+  /** Waits until our relay has deleted the rows of all events. */
+  void awaitDeletes() {
+    Wait.require(
+        "an empty outbox",
+        Duration.ofMinutes(1),
+        () -> number("SELECT coalesce(max(position), 0) FROM outbox WHERE published_at IS NULL") == 0);
   }
 
   private long number(String query) throws SQLException {

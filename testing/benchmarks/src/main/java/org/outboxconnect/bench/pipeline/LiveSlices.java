@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.outboxconnect.bench.pairing.Side;
-import org.outboxconnect.bench.pairing.VoidRunException;
 import org.outboxconnect.bench.relay.Moment;
 import org.outboxconnect.bench.relay.RunningRelay;
 
@@ -21,9 +20,6 @@ import org.outboxconnect.bench.relay.RunningRelay;
  */
 final class LiveSlices {
 
-  /** The prefix of the figures of our connector with a safety copy of every event. */
-  static final String COPYING = "copying";
-
   static final String P50 = "_live_p50_ms";
   static final String DATABASE_CPU = "_database_cpu_us";
   static final String WAL = "_wal_bytes";
@@ -33,11 +29,6 @@ final class LiveSlices {
   static final String IDLE_TRANSACTION_IDS = "idle_transaction_ids";
 
   private static final int SLICES = 5;
-
-  /**
-   * Stands for the default of 30 seconds, which a connector that waits for its turn would exceed.
-   */
-  private static final String NOT_YET = "1 hour";
 
   private final Contenders contenders;
   private final int perSecond;
@@ -108,28 +99,18 @@ final class LiveSlices {
       RunningRelay rival,
       Map<String, Double> idle)
       throws Exception {
-    Turns plain = new Turns(OURS, ours, database);
-    Turns copying = new Turns(OURS, ours, database);
+    Turns ofOurs = new Turns(OURS, ours, database);
     Turns ofOneTable = new Turns(ONE_TABLE, oneTable, database);
     Turns ofRival = new Turns(LIVE_DEBEZIUM, rival, database);
     for (int slice = 0; slice < SLICES; slice++) {
-      database.setCopyAfter(NOT_YET);
-      resume(ours);
-      for (boolean storesCopies : List.of(slice % 2 == 1, slice % 2 == 0)) {
-        database.setCopyAfter(storesCopies ? "0s" : NOT_YET);
-        ours.warmUp(perSecond / 10, perSecond); // the write functions are new
-        (storesCopies ? copying : plain).slice(storesCopies);
-      }
-      ours.stop();
-      for (Turns other : List.of(ofOneTable, ofRival)) {
-        resume(other.relay);
-        other.slice(false);
-        other.relay.stop();
+      for (Turns turns : List.of(ofOurs, ofOneTable, ofRival)) {
+        resume(turns.relay);
+        turns.slice();
+        turns.relay.stop();
       }
     }
     Map<String, Double> values = new LinkedHashMap<>(idle);
-    values.putAll(plain.values(OURS.label()));
-    values.putAll(copying.values(COPYING));
+    values.putAll(ofOurs.values(OURS.label()));
     values.putAll(ofOneTable.values(ONE_TABLE.label()));
     return Map.of(Side.OURS, values, Side.STOCK, ofRival.values(LIVE_DEBEZIUM.label()));
   }
@@ -139,7 +120,7 @@ final class LiveSlices {
     relay.warmUp(perSecond, perSecond);
   }
 
-  /** The slices of one relay in one configuration. */
+  /** The slices of one relay. */
   private final class Turns {
 
     private final Contender contender;
@@ -155,17 +136,15 @@ final class LiveSlices {
       this.database = database;
     }
 
-    /** Measures one slice. If it stores copies, its cost includes their deletion. */
-    void slice(boolean storesCopies) throws Exception {
+    /** Measures one slice. Its cost includes the deletes of its own rows, and of no others. */
+    void slice() throws Exception {
+      database.awaitDeletes();
       LiveDatabase.Clock clock = database.startClock();
       medians.add(
           contenders
               .profiledLatency(contender, relay, eventsPerSlice, perSecond)
               .percentileMillis(50));
-      if (!storesCopies && database.hasCopies()) {
-        throw new VoidRunException("expected no safety copies, found some");
-      }
-      database.awaitNoCopies();
+      database.awaitDeletes();
       LiveDatabase.Cost cost = clock.stop();
       cpuMicros += cost.cpuMicros();
       walBytes.add((double) cost.walBytes() / eventsPerSlice);

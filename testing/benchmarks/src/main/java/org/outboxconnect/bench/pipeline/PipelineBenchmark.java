@@ -32,7 +32,7 @@ public final class PipelineBenchmark implements Benchmark {
   private static final int LIVE_WARM_UP_SECONDS = 20;
 
   /** Writing one event per transaction is slow, so that backlog is this many times smaller. */
-  private static final int SINGLE_EVENT_DIVISOR = 5;
+  private static final int SINGLE_EVENT_DIVISOR = 3;
 
   private static final int LARGE_BACKLOG_FACTOR = 10;
 
@@ -41,7 +41,12 @@ public final class PipelineBenchmark implements Benchmark {
 
   /** Their rates differ by less than a single drain varies. */
   private static final List<Contender> CLOSE_RIVALS =
-      List.of(Contender.OURS, Contender.ONE_TABLE, Contender.DEBEZIUM, Contender.EXACTLY_ONCE);
+      List.of(
+          Contender.OURS,
+          Contender.DIRECT,
+          Contender.ONE_TABLE,
+          Contender.DEBEZIUM,
+          Contender.EXACTLY_ONCE);
 
   private final Contenders contenders;
   private final int backlog;
@@ -58,6 +63,8 @@ public final class PipelineBenchmark implements Benchmark {
   public enum Scope {
     /** The drains, and latency against the bare loop. */
     ALL,
+    /** The drains against Debezium: through the slot with each reader, and from the table. */
+    BACKLOGS,
     /** The drains against Debezium and with held events. */
     HELD,
     /** Latency and the database's CPU time against Debezium, and the one-table setup's drain. */
@@ -87,6 +94,7 @@ public final class PipelineBenchmark implements Benchmark {
   public List<Line> report() {
     return switch (scope) {
       case ALL -> PipelineLines.all();
+      case BACKLOGS -> PipelineLines.backlogs();
       case HELD -> PipelineLines.heldOnly();
       case LIVE -> PipelineLines.live();
     };
@@ -122,6 +130,10 @@ public final class PipelineBenchmark implements Benchmark {
   private List<Contender> contendersOf(Side side) {
     return switch (scope) {
       case ALL -> PipelineLines.contenders(side);
+      case BACKLOGS ->
+          side == Side.OURS
+              ? List.of(Contender.OURS, Contender.DIRECT)
+              : List.of(Contender.DEBEZIUM);
       case HELD -> List.of(side == Side.OURS ? Contender.OURS : Contender.DEBEZIUM);
       case LIVE -> List.of(side == Side.OURS ? Contender.ONE_TABLE : Contender.DEBEZIUM);
     };
@@ -149,18 +161,31 @@ public final class PipelineBenchmark implements Benchmark {
     drain
         .cpuMicros()
         .forEach((group, micros) -> values.put(PipelineLines.cpuKey(contender, group), micros));
-    if (scope == Scope.ALL && contender == Contender.OURS) {
-      int singleEvents = Math.max(2, backlog / SINGLE_EVENT_DIVISOR);
-      values.put(
-          contender.key(PipelineLines.SINGLE_EVENT_DRAIN),
-          relay.singleEventDrainThroughput(singleEvents));
-      if (isLongRound(round)) {
-        values.put(
-            contender.key(PipelineLines.LARGE_DRAIN),
-            relay.drainThroughput(backlog * LARGE_BACKLOG_FACTOR));
-      }
+    if (scope == Scope.ALL || scope == Scope.BACKLOGS) {
+      otherBacklogs(contender, relay, round)
+          .forEach((figure, rate) -> values.put(contender.key(figure), rate));
     }
     return values;
+  }
+
+  /** Drains the backlogs with one event in each transaction, and in a long round the large ones. */
+  private Map<String, Double> otherBacklogs(Contender contender, RunningRelay relay, int round)
+      throws Exception {
+    Map<String, Double> rates = new LinkedHashMap<>();
+    int singleEvents = Math.max(2, backlog / SINGLE_EVENT_DIVISOR);
+    if (contender == Contender.OURS || contender == Contender.DEBEZIUM) {
+      rates.put(PipelineLines.SINGLE_EVENT_DRAIN, relay.singleEventDrainThroughput(singleEvents));
+    }
+    if (contender == Contender.OURS) {
+      rates.put(PipelineLines.TABLE_DRAIN, relay.tableDrainThroughput(singleEvents));
+      if (isLongRound(round)) {
+        rates.put(PipelineLines.LARGE_DRAIN, relay.drainThroughput(backlog * LARGE_BACKLOG_FACTOR));
+        rates.put(
+            PipelineLines.LARGE_TABLE_DRAIN,
+            relay.tableDrainThroughput(singleEvents * LARGE_BACKLOG_FACTOR));
+      }
+    }
+    return rates;
   }
 
   private Contenders.Drain medianDrain(Contender contender, RunningRelay relay) throws Exception {
@@ -175,7 +200,7 @@ public final class PipelineBenchmark implements Benchmark {
 
   /** Worker and broker each compile until they have relayed about two million events. */
   private int warmUpBacklogs() {
-    return scope == Scope.ALL ? 1 : 3;
+    return scope == Scope.ALL || scope == Scope.BACKLOGS ? 1 : 3;
   }
 
   private void busyRate(

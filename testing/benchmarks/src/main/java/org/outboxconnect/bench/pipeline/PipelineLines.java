@@ -3,13 +3,11 @@ package org.outboxconnect.bench.pipeline;
 import static org.outboxconnect.bench.pipeline.Contender.BARE;
 import static org.outboxconnect.bench.pipeline.Contender.DEBEZIUM;
 import static org.outboxconnect.bench.pipeline.Contender.DIRECT;
-import static org.outboxconnect.bench.pipeline.Contender.DIRECT_MESSAGE;
 import static org.outboxconnect.bench.pipeline.Contender.EXACTLY_ONCE;
 import static org.outboxconnect.bench.pipeline.Contender.LIVE_DEBEZIUM;
 import static org.outboxconnect.bench.pipeline.Contender.ONE_TABLE;
 import static org.outboxconnect.bench.pipeline.Contender.OURS;
 import static org.outboxconnect.bench.pipeline.Contender.PLAIN_PATH;
-import static org.outboxconnect.bench.pipeline.Contender.WAL_MESSAGE;
 
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -26,6 +24,8 @@ final class PipelineLines {
   static final String DRAIN = "drain";
   static final String SINGLE_EVENT_DRAIN = "single_event_drain";
   static final String LARGE_DRAIN = "large_drain";
+  static final String TABLE_DRAIN = "table_drain";
+  static final String LARGE_TABLE_DRAIN = "large_table_drain";
   static final String P50 = "p50_ms";
   static final String P99 = "p99_ms";
   static final String QUIET_P50 = "quiet_p50_ms";
@@ -38,7 +38,7 @@ final class PipelineLines {
   /** The relays of one side of a pair, in the order in which they run. */
   static List<Contender> contenders(Side side) {
     return side == Side.OURS
-        ? List.of(OURS, DIRECT, EXACTLY_ONCE, WAL_MESSAGE, DIRECT_MESSAGE)
+        ? List.of(OURS, DIRECT, EXACTLY_ONCE)
         : List.of(DEBEZIUM, BARE);
   }
 
@@ -47,14 +47,13 @@ final class PipelineLines {
   }
 
   static List<Line> all() {
-    List<Line> lines = new ArrayList<>(comparisons());
+    List<Line> lines = new ArrayList<>(backlogs());
+    lines.addAll(comparisons());
     for (Contender contender :
         EnumSet.complementOf(EnumSet.of(LIVE_DEBEZIUM, PLAIN_PATH, ONE_TABLE))) {
       lines.add(drain(contender));
       lines.add(cpu(contender, CpuByGroup.WORKER));
     }
-    lines.add(figure(OURS, SINGLE_EVENT_DRAIN, RATE));
-    lines.add(figure(OURS, LARGE_DRAIN, RATE));
     for (String latency : List.of(P50, P99, QUIET_P50)) {
       lines.add(figure(OURS, latency, "ms"));
       lines.add(figure(DIRECT, latency, "ms"));
@@ -67,31 +66,49 @@ final class PipelineLines {
     return lines.stream().distinct().toList();
   }
 
+  /** What {@code --backlogs} reports. */
+  static List<Line> backlogs() {
+    Figure table = figure(OURS, TABLE_DRAIN, RATE);
+    Figure singleEvents = figure(OURS, SINGLE_EVENT_DRAIN, RATE);
+    Figure rivalsSingleEvents = figure(DEBEZIUM, SINGLE_EVENT_DRAIN, RATE);
+    Figure large = figure(OURS, LARGE_DRAIN, RATE);
+    Figure largeTable = figure(OURS, LARGE_TABLE_DRAIN, RATE);
+    return List.of(
+        versusDebezium(),
+        faster("direct_drain_vs_tuned_debezium", drain(DIRECT), drain(DEBEZIUM)).withBar(0.95),
+        faster("table_drain_vs_tuned_debezium", table, rivalsSingleEvents).withBar(1.3),
+        faster("large_backlog_throughput", large, drain(OURS)).withBar(0.55),
+        faster("large_table_backlog_throughput", largeTable, table).withBar(0.55),
+        drain(OURS),
+        drain(DIRECT),
+        drain(DEBEZIUM),
+        singleEvents,
+        rivalsSingleEvents,
+        table,
+        large,
+        largeTable);
+  }
+
   /** What {@code --live} reports. */
   static List<Line> live() {
     String ours = OURS.label();
     String oneTable = ONE_TABLE.label();
-    String copying = LiveSlices.COPYING;
     List<Line> lines =
         new ArrayList<>(
             List.of(
-                liveRatio("live_database_cpu", ours, LiveSlices.DATABASE_CPU).withBar(2.3),
-                liveRatio("live_copying_database_cpu", copying, LiveSlices.DATABASE_CPU)
-                    .withBar(2.7),
+                liveRatio("live_database_cpu", ours, LiveSlices.DATABASE_CPU).withBar(1.6),
                 liveRatio("live_one_table_database_cpu", oneTable, LiveSlices.DATABASE_CPU)
                     .withBar(1.3),
-                liveRatio("live_wal", ours, LiveSlices.WAL),
-                liveRatio("live_copying_wal", copying, LiveSlices.WAL),
+                liveRatio("live_wal", ours, LiveSlices.WAL).withBar(1.35),
                 liveRatio("live_one_table_wal", oneTable, LiveSlices.WAL),
                 liveRatio("live_p50", ours, LiveSlices.P50).withBar(1.5),
-                liveRatio("live_copying_p50", copying, LiveSlices.P50).withBar(1.5),
                 liveRatio("live_one_table_p50", oneTable, LiveSlices.P50).withBar(1.5),
                 faster("one_table_drain_vs_tuned_debezium", drain(ONE_TABLE), drain(DEBEZIUM))
                     .withBar(0.85),
                 drain(ONE_TABLE),
                 drain(DEBEZIUM)));
     for (String value : List.of(LiveSlices.DATABASE_CPU, LiveSlices.WAL, LiveSlices.P50)) {
-      for (String prefix : List.of(ours, copying, oneTable)) {
+      for (String prefix : List.of(ours, oneTable)) {
         lines.add(liveFigure(Side.OURS, prefix, value));
       }
       lines.add(liveFigure(Side.STOCK, LIVE_DEBEZIUM.label(), value));
@@ -147,9 +164,7 @@ final class PipelineLines {
 
   private static List<Line> comparisons() {
     return List.of(
-        versusDebezium(),
         faster("drain_vs_bare_loop", drain(OURS), drain(BARE)),
-        faster("direct_drain_vs_tuned_debezium", drain(DIRECT), drain(DEBEZIUM)).withBar(0.95),
         faster("direct_drain_vs_bare_loop", drain(DIRECT), drain(BARE)).withBar(0.55),
         Ratio.of(
                 "direct_cpu_vs_tuned_debezium",
@@ -157,14 +172,10 @@ final class PipelineLines {
                 cpu(DEBEZIUM, CpuByGroup.WORKER),
                 Better.LOWER)
             .withBar(0.75),
-        faster("direct_message_drain_vs_tuned_debezium", drain(DIRECT_MESSAGE), drain(DEBEZIUM)),
         latency("p99_vs_bare_loop", P99),
         latency("quiet_p50_vs_bare_loop", QUIET_P50).withBar(2.1),
         Figure.of(Side.OURS, IDLE_CPU, "percent"),
-        faster("exactly_once_throughput", drain(EXACTLY_ONCE), drain(OURS)).withBar(0.7),
-        faster("wal_message_throughput", drain(WAL_MESSAGE), drain(OURS)),
-        faster("large_backlog_throughput", figure(OURS, LARGE_DRAIN, RATE), drain(OURS))
-            .withBar(0.55));
+        faster("exactly_once_throughput", drain(EXACTLY_ONCE), drain(OURS)).withBar(0.7));
   }
 
   private static Ratio faster(String name, Figure dividend, Figure divisor) {

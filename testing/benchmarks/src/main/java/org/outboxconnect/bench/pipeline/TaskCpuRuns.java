@@ -44,7 +44,7 @@ public final class TaskCpuRuns implements AutoCloseable {
   public TaskCpuRuns(Path root, int backlog, PrintStream progress) throws Exception {
     this.backlog = backlog;
     RelaySide packaged = new OursSide(root.resolve("connector-configs/outbox-cdc.json"));
-    Path debezium = root.resolve("connector-configs/outbox-debezium.json");
+    Path debezium = root.resolve("connector-configs/outbox-one-table-debezium.json");
     sides =
         Map.of(
             Chain.PACKAGED,

@@ -9,10 +9,10 @@ import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
 
-/** Leaves a backlog behind a stopped connector. The product stores its first rows itself. */
+/** Leaves a backlog behind a stopped connector. */
 final class Backlog {
 
-  /** All sequences have eight digits, so that SQL can replace one inside a binary message. */
+  /** All sequences have eight digits, so that every payload has the same size. */
   static final int FIRST_SEQUENCE = 10_000_000;
 
   private static final int AGGREGATES = 1_000;
@@ -35,13 +35,9 @@ final class Backlog {
 
   void prepare(Kind kind) throws Exception {
     outage.start(kind.small() == Kind.HELD ? Map.of(SIZE_LIMIT, "200") : Map.of());
-    outage.execute(
-        "SELECT outbox_set_copy_after('%s')"
-            .formatted(kind.small() == Kind.COPIES ? "0s" : "never"));
     switch (kind) {
       case SLOT -> leaveInSlot();
-      case COPIES, LARGE_COPIES -> copyAndLoseSlot();
-      case SPILLED, LARGE_SPILLED -> spill();
+      case TABLE, LARGE_TABLE -> leaveInTable();
       case HELD, LARGE_HELD -> holdAndRelease();
     }
     outage.execute("CHECKPOINT");
@@ -53,26 +49,11 @@ final class Backlog {
     outage.execute("VACUUM ANALYZE outbox");
   }
 
-  private void copyAndLoseSlot() throws SQLException {
+  private void leaveInTable() throws SQLException {
     outage.stop();
-    write(0, originals);
     outage.dropSlot();
-    Multiplication.COPIES.run(outage, originals, size);
-  }
-
-  /** The second spill moves the slot past the LSNs of the multiplied rows. */
-  private void spill() throws Exception {
-    outage.stop();
-    spill(0, originals);
-    if (size > originals) {
-      Multiplication.SPILLED.run(outage, originals, size - 1);
-      spill(size - 1, size);
-    }
-  }
-
-  private void spill(int from, int to) throws Exception {
-    write(from, to);
-    outage.outboxctl().run("\"spilled\"", "spill", "--yes", "--output=json");
+    write(0, size);
+    outage.execute("VACUUM ANALYZE outbox");
   }
 
   /** The relay parks the first event of each aggregate, which is too large for the topic. */
@@ -83,7 +64,7 @@ final class Backlog {
             .formatted(originals));
     outage.stop();
     outage.resetTopicSetting(SIZE_LIMIT);
-    Multiplication.HELD.run(outage, originals, size);
+    Multiplication.run(outage, originals, size);
     outage.execute("SELECT outbox_release()");
   }
 

@@ -5,18 +5,15 @@ import java.util.Locale;
 /** The backlogs, in the order in which they are measured. A large one has ten times the events. */
 public enum Kind {
   SLOT,
-  COPIES,
-  LARGE_COPIES,
-  SPILLED,
-  LARGE_SPILLED,
+  TABLE,
+  LARGE_TABLE,
   HELD,
   LARGE_HELD;
 
   /** The backlog of normal size that waits in the same place. */
   Kind small() {
     return switch (this) {
-      case LARGE_COPIES -> COPIES;
-      case LARGE_SPILLED -> SPILLED;
+      case LARGE_TABLE -> TABLE;
       case LARGE_HELD -> HELD;
       default -> this;
     };

@@ -1,6 +1,5 @@
 package org.outboxconnect.bench.recovery;
 
-import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -58,12 +57,11 @@ final class Outage implements AutoCloseable {
     return side.connect(stack.postgres());
   }
 
-  /** Returns after the connector's first heartbeat, without which writers store no copies. */
+  /** Returns when the connector reads its slot. */
   void start(Map<String, String> topicSettings) throws Exception {
     stack.broker().createTopic(topic(), PARTITIONS, topicSettings);
     connector.start();
     side.awaitActive(stack.postgres());
-    await("SELECT count(healthy_age) = 1 FROM outbox_copying");
   }
 
   void stop() {
@@ -72,14 +70,7 @@ final class Outage implements AutoCloseable {
   }
 
   void dropSlot() throws SQLException {
-    execute("SELECT pg_drop_replication_slot('%s')".formatted(side.slot()));
-  }
-
-  /** Returns the seconds that it took. The connector stays stopped. */
-  double recover() throws IOException, InterruptedException {
-    return outboxctl
-        .run("\"outboxes\"", "recover", "--no-connector", "--yes", "--output=json")
-        .seconds();
+    side.dropSlot(stack.postgres());
   }
 
   /** Resumes the connector, and returns a reader of its topic. */

@@ -64,9 +64,6 @@ public final class RecoveryBenchmark {
     int size = Math.max(1, events / 10);
     try (Outage outage = new Outage(root, stack, "warm_up_" + kind.label())) {
       prepare(outage, kind, size);
-      if (kind == Kind.COPIES) {
-        outage.recover();
-      }
       if (new Drain(outage, size, progress).run(COLLAPSED_RATE).undelivered() > 0) {
         throw new VoidRunException(
             "the warm-up of [%s] did not deliver every event".formatted(kind.label()));
@@ -83,10 +80,6 @@ public final class RecoveryBenchmark {
       StatusCalls status = new StatusCalls(outage.outboxctl(), progress);
       try (status) {
         status.start();
-        if (kind.small() == Kind.COPIES) {
-          record(RecoveryLines.restore(kind), size / outage.recover());
-          status.call();
-        }
         drain(outage, kind, size);
       }
       monitor.requireRunning();

@@ -23,12 +23,11 @@ final class RecoveryLines {
   /** The lines that these values suffice for. */
   static List<Line> of(Map<String, Double> values) {
     List<Line> lines = new ArrayList<>();
-    lines.add(drainRatio(Kind.LARGE_COPIES, Kind.COPIES).withBar(0.6));
-    lines.add(drainRatio(Kind.COPIES, Kind.SLOT));
-    lines.add(drainRatio(Kind.LARGE_SPILLED, Kind.SPILLED));
+    lines.add(drainRatio(Kind.LARGE_TABLE, Kind.TABLE).withBar(0.6));
+    lines.add(drainRatio(Kind.TABLE, Kind.SLOT));
     lines.add(drainRatio(Kind.LARGE_HELD, Kind.HELD));
     for (Kind kind : Kind.values()) {
-      lines.addAll(List.of(restore(kind), drain(kind), firstEvent(kind), status(kind)));
+      lines.addAll(List.of(drain(kind), firstEvent(kind), status(kind)));
     }
     lines.addAll(List.of(LONGEST_STATUS, FAILED_STATUS, UNDELIVERED));
     return lines.stream().filter(line -> isMeasured(line, values)).toList();
@@ -46,10 +45,6 @@ final class RecoveryLines {
         drain(dividend),
         drain(divisor),
         Better.HIGHER);
-  }
-
-  static Figure restore(Kind kind) {
-    return Figure.of(Side.OURS, kind.label() + "_restore", "events_per_s");
   }
 
   static Figure drain(Kind kind) {

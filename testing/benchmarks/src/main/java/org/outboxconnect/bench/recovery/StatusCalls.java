@@ -32,7 +32,7 @@ final class StatusCalls implements AutoCloseable {
     timer.scheduleWithFixedDelay(this::call, PAUSE_SECONDS / 2, PAUSE_SECONDS, TimeUnit.SECONDS);
   }
 
-  synchronized void call() {
+  private synchronized void call() {
     long start = System.nanoTime();
     try {
       outboxctl.runWithFindings("\"findings\"", "status", "--output=json");

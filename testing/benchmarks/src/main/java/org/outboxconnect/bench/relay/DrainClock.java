@@ -22,6 +22,11 @@ public final class DrainClock implements LongConsumer {
   }
 
   public double eventsPerSecond() {
-    return (events - 1) * 1e9 / (lastNanos - firstNanos);
+    return eventsPerSecondUntil(lastNanos);
+  }
+
+  /** The rate of a drain that has ended at this moment of {@link System#nanoTime}. */
+  public double eventsPerSecondUntil(long endNanos) {
+    return (events - 1) * 1e9 / (endNanos - firstNanos);
   }
 }

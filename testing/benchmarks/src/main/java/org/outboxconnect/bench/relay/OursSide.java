@@ -1,5 +1,7 @@
 package org.outboxconnect.bench.relay;
 
+import org.outboxconnect.contract.internal.Queries;
+import java.time.Duration;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -15,6 +17,18 @@ public final class OursSide extends PackagedSide implements SlotSide {
 
   private static final String DATABASE = "ours";
 
+  /**
+   * Asks for the last pending row, which the index gives at once while the earlier ones are being
+   * deleted. The bare loop and Debezium's class delete nothing, and do not register as a relay.
+   */
+  private static final String IS_SETTLED =
+      """
+      SELECT relay <> 'cdc' OR (SELECT max(position) FROM outbox WHERE published_at IS NULL) IS NULL
+      FROM outbox_registry WHERE outbox_table = 'outbox'::regclass""";
+
+  private static final Duration CHECK = Duration.ofMillis(10);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
   private final Path connectorFile;
   private final UnaryOperator<ConnectorFile> change;
 
@@ -24,18 +38,17 @@ public final class OursSide extends PackagedSide implements SlotSide {
 
   /** A changed connector. */
   public OursSide(Path connectorFile, UnaryOperator<ConnectorFile> change) {
-    this(DATABASE, OutboxMode.TRANSIENT, connectorFile, change);
+    this(DATABASE, connectorFile, change);
   }
 
   /** In a database of its own. */
   public OursSide(String database, Path connectorFile) {
-    this(database, OutboxMode.TRANSIENT, connectorFile, packaged -> packaged);
+    this(database, connectorFile, packaged -> packaged);
   }
 
-  /** With a database, a write mode and a changed connector. */
-  public OursSide(
-      String database, OutboxMode mode, Path connectorFile, UnaryOperator<ConnectorFile> change) {
-    super(database, mode);
+  /** With a database and a changed connector. */
+  public OursSide(String database, Path connectorFile, UnaryOperator<ConnectorFile> change) {
+    super(database, OutboxMode.TRANSIENT);
     this.connectorFile = connectorFile;
     this.change = change;
   }
@@ -46,8 +59,25 @@ public final class OursSide extends PackagedSide implements SlotSide {
         Statement statement = connection.createStatement()) {
       // The previous run's slot was dropped, and its connector may have been of the other class.
       statement.execute("SELECT outbox_set_relay('unknown')");
+      // This also records the slot's baseline. Without it, a backlog would come from the table.
       SchemaScripts.ADMIN.apply(connection);
     }
+  }
+
+  @Override
+  public long awaitDeletes(PostgresServer postgres) throws SQLException {
+    long asked = System.nanoTime();
+    long deadline = asked + TIMEOUT.toNanos();
+    try (Connection connection = postgres.dataSource(database()).getConnection()) {
+      while (!Queries.one(connection, IS_SETTLED, row -> row.getBoolean(1))) {
+        if (asked - deadline > 0) {
+          throw new IllegalStateException("Expected an empty outbox, found pending rows");
+        }
+        Moment.await(System.nanoTime() + CHECK.toNanos());
+        asked = System.nanoTime();
+      }
+    }
+    return asked;
   }
 
   @Override
@@ -62,6 +92,6 @@ public final class OursSide extends PackagedSide implements SlotSide {
 
   @Override
   public String tables() {
-    return "outbox, outbox_copies, outbox_fallback";
+    return "outbox";
   }
 }

@@ -38,6 +38,14 @@ public interface RelaySide {
   /** Returns when the connector has begun to read. */
   void awaitActive(PostgresServer postgres);
 
+  /**
+   * Waits until the relay has deleted the rows of the events that have arrived, and returns that
+   * moment of {@link System#nanoTime}. Only our CDC relay has to wait.
+   */
+  default long awaitDeletes(PostgresServer postgres) throws SQLException {
+    return System.nanoTime();
+  }
+
   /** Returns when nothing reads any more. */
   void awaitIdle(PostgresServer postgres);
 

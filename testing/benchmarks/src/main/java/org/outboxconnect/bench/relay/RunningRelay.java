@@ -82,17 +82,19 @@ public final class RunningRelay implements Workload {
    * Stops the connector, writes a backlog, and lets the connector drain it.
    *
    * @param clock gets the sequence of each event when it arrives
+   * @return the moment of {@link System#nanoTime} at which the relay had also deleted the rows
    */
-  public void drain(int backlog, LongConsumer clock) throws Exception {
-    drain(backlog, () -> writers.backlog(written, backlog), clock);
+  public long drain(int backlog, LongConsumer clock) throws Exception {
+    return drain(backlog, () -> writers.backlog(written, backlog), clock);
   }
 
-  private void drain(int backlog, Writing writing, LongConsumer clock) throws Exception {
+  private long drain(int backlog, Writing writing, LongConsumer clock) throws Exception {
     stop();
     writing.run();
     written += backlog;
     control.resume();
     reader.readUntil(written, DRAIN_TIMEOUT, clock);
+    return side.awaitDeletes(stack.postgres());
   }
 
   /** Stops the connector, and waits until its slot is idle. */
@@ -111,8 +113,24 @@ public final class RunningRelay implements Workload {
   /** Events per second of a drained backlog that has one event in each transaction. */
   public double singleEventDrainThroughput(int backlog) throws Exception {
     DrainClock clock = new DrainClock();
-    drain(backlog, () -> writers.singleEventBacklog(written, backlog), clock);
-    return clock.eventsPerSecond();
+    return clock.eventsPerSecondUntil(
+        drain(backlog, () -> writers.singleEventBacklog(written, backlog), clock));
+  }
+
+  /**
+   * The same after a lost slot, so that the relay reads the backlog from the table. Returns when
+   * the relay has created a new slot.
+   */
+  public double tableDrainThroughput(int backlog) throws Exception {
+    DrainClock clock = new DrainClock();
+    Writing withoutSlot =
+        () -> {
+          ((SlotSide) side).dropSlot(stack.postgres());
+          writers.singleEventBacklog(written, backlog);
+        };
+    long end = drain(backlog, withoutSlot, clock);
+    side.awaitActive(stack.postgres());
+    return clock.eventsPerSecondUntil(end);
   }
 
   /** The process that relays. */
@@ -127,7 +145,6 @@ public final class RunningRelay implements Workload {
   @Override
   public double drainThroughput(int backlog) throws Exception {
     DrainClock clock = new DrainClock();
-    drain(backlog, clock);
-    return clock.eventsPerSecond();
+    return clock.eventsPerSecondUntil(drain(backlog, clock));
   }
 }

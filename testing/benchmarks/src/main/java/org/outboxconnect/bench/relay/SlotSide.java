@@ -11,7 +11,7 @@ public interface SlotSide extends RelaySide {
   /** Name of the slot. */
   String slot();
 
-  /** The tables to empty, or the next run would vacuum their rows and restore safety copies. */
+  /** The tables to empty, or the next run would vacuum or send their rows. */
   String tables();
 
   @Override
@@ -24,9 +24,14 @@ public interface SlotSide extends RelaySide {
     new Slots(postgres).awaitIdle(slot());
   }
 
+  /** Drops the slot if it exists, once nothing reads it. */
+  default void dropSlot(PostgresServer postgres) throws SQLException {
+    new Slots(postgres).drop(slot());
+  }
+
   @Override
   default void clean(PostgresServer postgres) throws SQLException {
-    new Slots(postgres).drop(slot());
+    dropSlot(postgres);
     try (Connection connection = postgres.dataSource(database()).getConnection();
         Statement statement = connection.createStatement()) {
       statement.execute("TRUNCATE " + tables());

@@ -23,14 +23,12 @@ final class Series {
 
   /** The series of one phase are measured together, in alternating slices. */
   enum Phase {
-    /** One connection writes without a pause, so its cached check of the slot is valid. */
+    /** One connection writes without a pause. */
     BUSY,
     /** As {@link #BUSY}, with a tenth as many transactions, because each takes long. */
     LONG,
-    /** Each connection of a pool writes once in a second, so its cached check has expired. */
-    QUIET,
-    /** As {@link #BUSY}, on a server whose idle timeout for slots forbids caching. */
-    UNCACHED
+    /** Each connection of a pool writes once in a second. */
+    QUIET
   }
 
   private final String name;

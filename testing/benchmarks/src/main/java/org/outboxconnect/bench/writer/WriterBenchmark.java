@@ -68,28 +68,20 @@ public final class WriterBenchmark implements Benchmark {
     template = new TemplateSend(database);
     Call transientRows = writer(OutboxMode.TRANSIENT, "outbox");
     Call retained = writer(OutboxMode.RETAINED, WriterDatabase.RETAINED);
-    Call messages = writer(OutboxMode.WAL_MESSAGE, "outbox");
     Call insert = new PlainInsert(WriterDatabase.PLAIN);
     NaivePairs insertOnly = new NaivePairs(WriterDatabase.INSERT_ONLY);
-    Call copying = writer(OutboxMode.TRANSIENT, WriterDatabase.COPYING);
     Call handwritten = new NaivePairs(WriterDatabase.HANDWRITTEN);
     ours =
         List.of(
             series("transient_1", 1, transientRows),
             oneTable("one_table_1"),
-            series("copying_1", 1, copying),
             series("template_1", 1, template),
             series("transient_10", 10, transientRows),
             series("transient_100", 100, transientRows),
-            series("wal_message_1", 1, messages),
-            series("wal_message_10", 10, messages),
             series("retained_1", 1, retained),
             series("adopted_1", 1, new PlainInsert(WriterDatabase.ADOPTED)),
             order("order", transientRows),
-            order("copying_order", copying),
-            pooled("quiet_1", Phase.QUIET, transientRows, database::connect),
-            pooled("quiet_copying_1", Phase.QUIET, copying, database::connect),
-            pooled("uncached_copying_1", Phase.UNCACHED, copying, database::connect));
+            pooled("quiet_1", Phase.QUIET, transientRows, database::connect));
     stock =
         List.of(
             series("handwritten_1", 1, handwritten),
@@ -102,12 +94,7 @@ public final class WriterBenchmark implements Benchmark {
             series("insert_10", 10, insert),
             series("insert_100", 100, insert),
             order("handwritten_order", handwritten),
-            pooled("released_1", Phase.BUSY, transientRows, database::connectToReleased),
-            pooled("quiet_handwritten_1", Phase.QUIET, handwritten, database::connect),
-            pooled("quiet_released_1", Phase.QUIET, transientRows, database::connectToReleased),
-            pooled("uncached_handwritten_1", Phase.UNCACHED, handwritten, database::connect),
-            pooled(
-                "uncached_released_1", Phase.UNCACHED, transientRows, database::connectToReleased));
+            pooled("quiet_handwritten_1", Phase.QUIET, handwritten, database::connect));
   }
 
   private static Call writer(OutboxMode mode, String table) {
@@ -156,55 +143,27 @@ public final class WriterBenchmark implements Benchmark {
                 Ratio.of(
                         "order_vs_handwritten", micros(Side.OURS, "order"), handwrittenOrder, LOWER)
                     .withBar(1.15),
-                Ratio.of(
-                        "copying_order_vs_handwritten",
-                        micros(Side.OURS, "copying_order"),
-                        handwrittenOrder,
-                        LOWER)
-                    .withBar(1.2),
                 cost("transient", "handwritten", "_1").withBar(1.8),
                 cost("transient", "handwritten", "_1_cpu").withBar(2.0),
-                cost("copying", "handwritten", "_1_cpu").withBar(2.6),
-                cpu("quiet_vs_handwritten", "quiet", "quiet_handwritten").withBar(3.5),
-                cpu("quiet_copying_vs_handwritten", "quiet_copying", "quiet_handwritten")
-                    .withBar(3.9),
-                cpu("uncached_copying_vs_handwritten", "uncached_copying", "uncached_handwritten")
-                    .withBar(3.9),
-                cost("copying", "released", "_1_cpu").withBar(1.05),
-                cpu("quiet_copying_vs_released", "quiet_copying", "quiet_released"),
-                cpu("uncached_copying_vs_released", "uncached_copying", "uncached_released"),
-                cost("wal_message", "handwritten", "_1_cpu").withBar(1.35),
+                cpu("quiet_vs_handwritten", "quiet", "quiet_handwritten").withBar(1.7),
                 cost("one_table", "handwritten", "_1"),
                 cost("one_table", "handwritten", "_1_cpu").withBar(1.2),
                 cost("transient", "plain_insert", "_1"),
                 cost("transient", "plain_insert", "_1_cpu"),
-                amongOurs("copying_vs_transient_1", "copying_1", "transient_1").withBar(1.5),
                 amongOurs("template_vs_transient_1", "template_1", "transient_1").withBar(2.2),
                 cost("template", "spring_insert", "_1"),
                 cost("transient", "insert", "_10").withBar(1.45),
                 cost("transient", "insert", "_100").withBar(1.45),
-                cost("wal_message", "insert", "_10").withBar(1.05),
                 cost("retained", "insert", "_1"),
                 cost("adopted", "insert", "_1")));
     lines.addAll(figures(Side.OURS));
     lines.addAll(figures(Side.STOCK));
     lines.add(micros(Side.OURS, "transient_1_cpu"));
-    lines.add(micros(Side.OURS, "wal_message_1_cpu"));
     lines.add(micros(Side.OURS, "one_table_1_cpu"));
     lines.add(micros(Side.STOCK, "handwritten_1_cpu"));
     lines.add(micros(Side.STOCK, "plain_insert_1_cpu"));
-    for (String name : List.of("copying", "quiet", "quiet_copying", "uncached_copying")) {
-      lines.add(micros(Side.OURS, name + "_1_cpu"));
-    }
-    for (String name :
-        List.of(
-            "released",
-            "quiet_handwritten",
-            "quiet_released",
-            "uncached_handwritten",
-            "uncached_released")) {
-      lines.add(micros(Side.STOCK, name + "_1_cpu"));
-    }
+    lines.add(micros(Side.OURS, "quiet_1_cpu"));
+    lines.add(micros(Side.STOCK, "quiet_handwritten_1_cpu"));
     return lines;
   }
 
@@ -259,7 +218,6 @@ public final class WriterBenchmark implements Benchmark {
 
   private void measureRound() throws SQLException {
     database.reset();
-    // Between the long series, a short one would find its cached check of the slot expired.
     measure(Phase.BUSY, SLICES, transactions / SLICES);
     measure(Phase.LONG, SLICES, Math.max(1, transactions / LONG_SHARE / SLICES));
     for (Series one : seriesIn(Phase.QUIET)) {
@@ -267,10 +225,6 @@ public final class WriterBenchmark implements Benchmark {
       one.run(POOL * WARM_UP_WRITES);
     }
     measure(Phase.QUIET, Math.max(2, transactions / QUIET_SHARE), POOL);
-    database.setIdleTimeout(true);
-    letCachedChecksExpire();
-    measure(Phase.UNCACHED, SLICES, transactions / SLICES);
-    database.setIdleTimeout(false);
     database.requireIntendedPaths();
     pending.put(Side.STOCK, values(stock));
     pending.put(Side.OURS, values(ours));
@@ -299,18 +253,13 @@ public final class WriterBenchmark implements Benchmark {
     all.forEach(one -> one.start(slices * transactionsPerSlice));
     for (int slice = 0; slice < slices; slice++) {
       if (phase == Phase.QUIET) {
-        letCachedChecksExpire();
+        Moment.await(System.nanoTime() + TimeUnit.SECONDS.toNanos(1));
         Collections.rotate(all, 1); // the first series after a pause finds the processor cold
       }
-      database.advanceSlots();
       for (Series one : all) {
         one.run(transactionsPerSlice);
       }
     }
-  }
-
-  private static void letCachedChecksExpire() {
-    Moment.await(System.nanoTime() + TimeUnit.SECONDS.toNanos(1));
   }
 
   @Override

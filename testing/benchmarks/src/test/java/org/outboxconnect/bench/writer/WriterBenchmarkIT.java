@@ -32,7 +32,6 @@ class WriterBenchmarkIT {
           .doesNotHaveDuplicates();
       assertThat(wal(report, "transient_10")).isBetween(400.0, 2000.0);
       assertThat(wal(report, "one_table_1")).isBetween(400.0, 2000.0);
-      assertThat(wal(report, "wal_message_10")).isLessThan(wal(report, "insert_10"));
     }
   }
 
