@@ -61,7 +61,6 @@ final class Database implements AutoCloseable {
     try (Connection superuser = server.dataSource(name).getConnection();
         Statement statement = superuser.createStatement()) {
       SchemaScripts.ADMIN.apply(superuser);
-      statement.execute("SELECT outbox_set_copy_after('0s')");
       statement.execute(ROLES);
       statement.execute(DEBEZIUM_OUTBOX);
     }
@@ -105,6 +104,13 @@ final class Database implements AutoCloseable {
         texts.add(rows.getString(1));
       }
       return texts;
+    }
+  }
+
+  void execute(String sql) throws SQLException {
+    try (Connection superuser = superuser();
+        Statement statement = superuser.createStatement()) {
+      statement.execute(sql);
     }
   }
 

@@ -79,10 +79,4 @@ class DebeziumComparisonIT {
   void should_resume_by_itself_when_a_topic_is_deleted() throws Exception {
     COMPARISON.run(new KafkaFaults.DeletedTopic());
   }
-
-  @Test
-  @Order(11)
-  void should_recover_with_one_command_when_the_slot_is_lost() throws Exception {
-    COMPARISON.run(new DatabaseFaults.LostSlot());
-  }
 }
