@@ -18,6 +18,7 @@ import org.outboxconnect.operations.internal.relay.RelayCommand;
 import org.outboxconnect.operations.internal.render.RenderCommand;
 import org.outboxconnect.operations.internal.replay.ReplayCommand;
 import org.outboxconnect.operations.internal.scan.ScanCommand;
+import org.outboxconnect.operations.internal.spill.DropSlotCommand;
 import org.outboxconnect.operations.internal.spill.SpillCommand;
 import org.outboxconnect.operations.internal.status.StatusCommand;
 import org.outboxconnect.operations.internal.undelivered.DeadLettersCommand;
@@ -51,6 +52,7 @@ import picocli.CommandLine.ScopeType;
       DoctorCommand.class,
       RecoverCommand.class,
       SpillCommand.class,
+      DropSlotCommand.class,
       ReplayCommand.class,
       ParkedCommand.class,
       QuarantineCommand.class,

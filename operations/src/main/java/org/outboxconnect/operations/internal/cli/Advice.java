@@ -20,7 +20,7 @@ final class Advice {
 
   private static final Pattern COMMAND =
       Pattern.compile(
-          "((?<=`)outboxctl spill|outboxctl (?:recover|(?:un)?install|doctor|status|audit|replay|cleanup|(?:parked|quarantine|dead-letters) (?:list|retry|discard)))\\b( --connect URL)?(?=([^`]*))");
+          "((?<=`)outboxctl spill|outboxctl (?:recover|drop-slot|(?:un)?install|doctor|status|audit|replay|cleanup|(?:parked|quarantine|dead-letters) (?:list|retry|discard)))\\b( --connect URL)?(?=([^`]*))");
 
   private final RootCommand root;
 

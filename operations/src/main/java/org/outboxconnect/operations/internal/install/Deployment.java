@@ -25,7 +25,6 @@ import org.outboxconnect.operations.internal.render.Rendered;
 import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Control;
 import org.outboxconnect.operations.internal.server.Readers;
-import org.outboxconnect.operations.internal.server.Sql;
 
 /** Decides which connectors {@code install} creates, upgrades or keeps. */
 final class Deployment {
@@ -295,7 +294,7 @@ final class Deployment {
     }
   }
 
-  void plan(Plan plan, String schema, Login login) {
+  void plan(Plan plan, Login login) {
     for (Rendered wanted : render()) {
       Optional<Connector> found = existing(wanted);
       if (found.isPresent()) {
@@ -307,10 +306,6 @@ final class Deployment {
         continue;
       }
       Map<String, String> config = wanted.config();
-      config.computeIfPresent(
-          "heartbeat.action.query",
-          (key, query) ->
-              query.replace(" outbox_beat", " " + Sql.identifier(schema) + ".outbox_beat"));
       TopicReplicas.applyTo(config, context, options);
       worker.precheck(wanted, login.setsPassword());
       connectors.add(wanted);
@@ -333,18 +328,13 @@ final class Deployment {
   }
 
   private Rendered planExisting(Plan plan, Connector connector) {
-    String type = requireNonNull(Presets.of(Relay.CDC, List.of()).get(CLASS));
     Rendered result = withOptions(connector);
     if (isMoved(connector)) {
       result = planMove(plan, connector);
-    } else if (!connector.model().isDebezium() || options.presets.contains("debezium")) {
+    } else if (!connector.model().isDebezium()) {
       planSettings(plan, connector, result);
     } else if (!readers.confirmed().contains(connector)) {
       plan.warn(readers.doubt() + ". If it does, add --connector to move it to OutboxCdcSource.");
-    } else if (!worker.hasPlugin(type)) {
-      plan.warn(
-          "Connector %s stays on Debezium's class, because the worker has the previous plugin."
-              .formatted(connector));
     } else {
       result = planMove(plan, connector);
     }
@@ -354,6 +344,7 @@ final class Deployment {
 
   private Rendered planMove(Plan plan, Connector connector) {
     Rendered result = onCdcSource(connector);
+    worker.requirePlugin(requireNonNull(result.config().get(CLASS)));
     plan.step(
         "Move connector %s to OutboxCdcSource%s, with its offsets and other settings"
                 .formatted(connector, result.model().carriesBytes() ? " and OutboxConverter" : "")
@@ -376,8 +367,16 @@ final class Deployment {
 
   /** Returns the settings with which a connector of another class runs as OutboxCdcSource. */
   private Rendered onCdcSource(Connector connector) {
-    Map<String, String> preset = Presets.of(Relay.CDC, List.of());
     Rendered result = withOptions(connector);
+    moveToCdcSource(result, worker, options.sets("value.converter"));
+    if (isMoved(connector)) {
+      OneTableMove.complete(result.config(), Presets.of(Relay.CDC, List.of()), options);
+    }
+    return result;
+  }
+
+  /** Changes the settings of a connector of another class, so that it runs as OutboxCdcSource. */
+  static void moveToCdcSource(Rendered result, Worker worker, boolean keepsConverter) {
     // Remove the table filters, Debezium's guardrail.* settings and the heartbeat query, because
     // OutboxCdcSource does not need them. If these settings stayed, OutboxCdcSource would ignore
     // most of them, but a table filter could do harm. If the filter excluded an outbox that is
@@ -389,18 +388,14 @@ final class Deployment {
             key ->
                 key.matches(
                     "(table|schema)\\.(in|ex)clude\\.list|guardrail\\..*|heartbeat\\.action\\.query"));
-    result.config().put(CLASS, requireNonNull(preset.get(CLASS)));
-    if (connector.model().setting("value.converter", "").endsWith("StringConverter")
-        && !options.sets("value.converter")
+    result.config().put(CLASS, requireNonNull(Presets.of(Relay.CDC, List.of()).get(CLASS)));
+    if (result.model().setting("value.converter", "").endsWith("StringConverter")
+        && !keepsConverter
         && worker.hasPlugin(Connector.CONVERTER)) {
       // Switch to OutboxConverter. For JSON payloads, it writes the same records as
       // StringConverter, so consumers see no change.
       result.config().put("value.converter", Connector.CONVERTER);
     }
-    if (isMoved(connector)) {
-      OneTableMove.complete(result.config(), preset, options);
-    }
-    return result;
   }
 
   /**
@@ -453,7 +448,7 @@ final class Deployment {
 
   private void updateAndResume(Rendered connector) throws Exception {
     worker.replace(connector, options::failWhereParkingCannotWork);
-    OneTableMove.resume(requireNonNull(move).control(), connector.name());
+    requireNonNull(move).control().resumeAndAwait(connector.name());
   }
 
   private void update(Rendered connector) throws Exception {

@@ -23,8 +23,10 @@ import org.outboxconnect.operations.internal.render.ConnectorOptions;
 import org.outboxconnect.operations.internal.render.Relay;
 import org.outboxconnect.operations.internal.render.Rendered;
 import org.outboxconnect.operations.internal.server.Control;
+import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Readers;
+import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.ServerRisks;
 import org.outboxconnect.operations.internal.server.Sql;
@@ -41,6 +43,7 @@ import picocli.CommandLine.Option;
     description = {
       "Install or upgrade an outbox and its relay, or an inbox.",
       "On PostgreSQL it applies the migrations and creates the roles, the publication and the slot. With --connect and --bootstrap-server it also creates the connector and waits for a test event. It needs a superuser, or a role with CREATEROLE and, for CDC, REPLICATION.",
+      "An upgrade from 0.8.0 or older stops the CDC connectors, moves the undelivered events into the outbox tables, replaces the slots, and resumes the connectors. Without --connect, stop them first. Writers keep running. If it is interrupted, run it again.",
       "A new installation goes into the schema outbox_connect, and an existing one stays where it is. If the database has several, name yours with --schema.",
       "The connector gets the address of --url, and a login role whose password is read from OUTBOX_DB_PASSWORD. A new connector needs --db-password-ref, which says where the workers find that password, or else --store-password. Run it again with OUTBOX_DB_PASSWORD or --db-password-ref to change the password. An existing connector changes only by --set, --explicit-topics and the --db options, and moves from Debezium's own class to OutboxCdcSource with OutboxConverter. With --adopt, so does the connector of a one-table setup."
     })
@@ -78,14 +81,6 @@ public final class InstallCommand extends Subcommand {
       description =
           "An existing role that may write events with a plain INSERT, as an ORM does. Such rows stay until cleanup.")
   private List<String> inserters = new ArrayList<>();
-
-  @Option(
-      names = "--copy-after",
-      paramLabel = "DURATION",
-      order = 41,
-      description =
-          "Under CDC, how long Kafka may acknowledge nothing before writers also store a safety copy of each transient event. 0s copies every event, and never none. The value default is 30s unless the connector reports less often. A new outbox gets 0s if the server can invalidate its slot and has no other logical slot, and otherwise default.")
-  private @Nullable String copyAfter;
 
   @Mixin private InboxSetup inbox = new InboxSetup();
 
@@ -150,15 +145,15 @@ public final class InstallCommand extends Subcommand {
       backups.planInbox(inboxes, inbox.consumers, union(writers, inserters, inbox.consumers));
       context.database().text("SELECT set_config('search_path', ?, false)", path);
     }
-    OutboxSetup setup = outbox == null ? null : new OutboxSetup(plan, outbox, options, adoption);
-    boolean isComplete =
-        outbox == null || setup == null || planOutbox(plan, setup, backups, control);
+    OutboxSetup setup =
+        outbox == null ? null : new OutboxSetup(plan, control, outbox, options, adoption, printSql);
+    boolean isComplete = setup == null || planOutbox(plan, setup, backups, control);
     boolean applied = !printSql && change.apply(plan);
     if (printSql) {
       context.output().verbatim(plan.script());
     }
     if (setup != null && !isComplete) {
-      throw setup.refusal(applied);
+      throw setup.refusal();
     }
     if (applied && setup != null) {
       report(context, setup.target);
@@ -232,7 +227,6 @@ public final class InstallCommand extends Subcommand {
         && (options.relay != null
             || options.table != null
             || adoption.isRequested()
-            || copyAfter != null
             || !writers.isEmpty()
             || !inbox.consumers.containsAll(housekeepers)
             || !inserters.isEmpty())) {
@@ -265,9 +259,9 @@ public final class InstallCommand extends Subcommand {
   }
 
   /**
-   * Plans the outbox, its roles and its relay. Returns false if the outbox must first be repaired
-   * with {@code outboxctl recover}. In that case, the plan ends after the schema upgrade. The
-   * upgrade is still planned because {@code recover} needs the upgraded schema.
+   * Plans the outbox, its roles and its relay. Returns false if {@code outboxctl recover} must first
+   * replace the outbox's publication. In that case, the plan ends after the schema upgrade, which
+   * {@code recover} needs.
    */
   private boolean planOutbox(Plan plan, OutboxSetup setup, Backups backups, Control control)
       throws SQLException {
@@ -303,15 +297,10 @@ public final class InstallCommand extends Subcommand {
     if (!inserters.isEmpty()) {
       requireAdmin(context, roles, "inserter");
     }
-    if (setup.needsRecovery()) {
-      setup.planGapNote();
+    if (setup.hasUnusablePublication()) {
       return false;
     }
-    if (copyAfter != null) {
-      setup.copies().planOption(copyAfter);
-    } else if (isNewForCdcSource(target)) {
-      setup.copies().planNewOutbox(adoption);
-    }
+    setup.planRepairs();
     backups.planOutbox(migrations, roles, union(writers, inserters, List.of()));
     planGrants(plan, writers, "write", roles.name("writer"));
     planGrants(plan, housekeepers, "clean up", roles.name("housekeeper"));
@@ -351,11 +340,12 @@ public final class InstallCommand extends Subcommand {
       setup.planAdoption(adoption, printSql);
     }
     setup.planSlots(adoption);
-    if (preparesStart && isNewForCdcSource(target)) {
-      setup.planCdcSource(wouldReadMessages(target));
+    if (preparesStart && target.relay() == Relay.CDC && !target.inUse()) {
+      setup.planCdcSource();
     }
     if (deployment != null) {
-      deployment.plan(plan, migrations.schema(), login);
+      deployment.plan(plan, login);
+      setup.upgrade.planResume(deployment.connectors, adoption.move().orElse(null));
       new Proof(control, target, deployment.connectors)
           .plan(plan, requireNonNullElse(testEvent, creates));
       if (creates) {
@@ -373,12 +363,6 @@ public final class InstallCommand extends Subcommand {
 
   private static Set<String> union(List<String> first, List<String> second, List<String> third) {
     return Stream.of(first, second, third).flatMap(List::stream).collect(Collectors.toSet());
-  }
-
-  private boolean isNewForCdcSource(Target target) {
-    return !target.inUse()
-        && target.relay() == Relay.CDC
-        && render(target, Map.of()).stream().noneMatch(each -> each.model().isDebezium());
   }
 
   private static void planGrants(Plan plan, List<String> grantees, String verb, String role) {
@@ -432,11 +416,6 @@ public final class InstallCommand extends Subcommand {
     return render(target, Map.of()).stream().allMatch(each -> each.model().carriesBytes());
   }
 
-  private boolean wouldReadMessages(Target target) {
-    return render(target, Map.of()).stream()
-        .allMatch(each -> each.model().transform("OutboxMessage").isPresent());
-  }
-
   /**
    * Whether a PostgreSQL event trigger could refuse the DDL that regenerates the write functions. A
    * relay runs that DDL when it registers at its first start. If the result is true, {@code
@@ -468,11 +447,27 @@ public final class InstallCommand extends Subcommand {
     return options.render(target.relay(), options.name(target.relay()), target.planned(), defaults);
   }
 
+  /** An upgrade records a possible gap if the previous release has lost its slot. */
+  private static void warnOfGaps(Context context) throws SQLException {
+    PostgresDatabase database = context.database();
+    for (Outbox outbox : Registry.all(database)) {
+      String gap =
+          database.text(
+              "SELECT possible_gap FROM outbox_registry WHERE outbox_table = ?::regclass",
+              outbox.table());
+      if (gap != null) {
+        context.output().warning(Outbox.gapWarning(database, outbox.table(), gap));
+      }
+    }
+  }
+
   private static void report(Context context, Target target) throws SQLException {
     String table = target.planned().table();
     OutboxProblem problem = target.planned().problem(context.database());
     context.output().field("outbox", table);
-    if (problem != null && problem.isAboutTopic()) {
+    warnOfGaps(context);
+    // A connector that is running may just be creating the slot.
+    if (problem != null && (problem.isAboutTopic() || problem.code().equals("slot_incomplete"))) {
       context.output().warning(problem.text());
     } else if (problem != null) {
       throw CommandException.refused(problem.text(), problem.remedy());

@@ -39,7 +39,7 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   private static final String SEPARATE_SCHEMA = Installations.OWN_SCHEMA;
 
   private static final int REGISTRY_VERSION = 5;
-  private static final int LAST_TO_BLOCK_WRITERS = 11;
+  private static final int LAST_TO_BLOCK_WRITERS = Registry.CONVERTED_VERSION;
   private static final String RECORD_GAP =
       """
       UPDATE outbox_registry SET possible_gap = 'its slot or publication did not work at the upgrade', possible_gap_at = clock_timestamp()
@@ -193,6 +193,17 @@ record Migrations(SchemaScripts part, String schema, int installed) {
    * table of Flyway or Liquibase.
    */
   void plan(Plan plan) throws SQLException {
+    IntFunction<String> followUp = prepare(plan);
+    if (!isCurrent()) {
+      planMigrations(plan, followUp, () -> migrate(plan.context(), followUp));
+    }
+  }
+
+  /**
+   * Checks that the missing migrations can be applied, and sets the search path to the schema.
+   * Returns the statements that must commit together with the migration of each version.
+   */
+  IntFunction<String> prepare(Plan plan) throws SQLException {
     PostgresDatabase database = plan.context().database();
     Namesakes namesakes = namesakes(database);
     requireNoObstacle(namesakes);
@@ -214,9 +225,7 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     if (part == SchemaScripts.OUTBOX && installed < REGISTRY_VERSION) {
       planGaps(plan, followUps);
     }
-    if (!isCurrent()) {
-      planMigrations(plan, version -> followUps.getOrDefault(version, ""));
-    }
+    return version -> followUps.getOrDefault(version, "");
   }
 
   /**
@@ -310,15 +319,14 @@ record Migrations(SchemaScripts part, String schema, int installed) {
    * an upgrade from a version that does not have the table {@code outbox_registry} yet. The gap is
    * recorded in the transaction of the migration that creates that table.
    *
-   * <p>Suppose that an outbox has lost its slot before the upgrade. Without the recorded gap,
-   * nothing in the new registry would show that the outbox ever had a slot. A later run of {@code
-   * install} would then treat the outbox as new and create a slot, instead of requiring {@code
-   * outboxctl recover}.
+   * <p>Those versions kept a transient event only in the slot. After the upgrade, nothing else would
+   * show that the outbox had a slot before, and may have lost events with it.
    */
   private void planGaps(Plan plan, Map<Integer, String> followUps) throws SQLException {
     PostgresDatabase database = plan.context().database();
     for (Outbox outbox : Registry.all(database, installed)) {
-      if (outbox.needsRecovery(database)) {
+      if (outbox.hadSlot()
+          && (outbox.publishedShards() < outbox.shards() || outbox.lacksSlot(database))) {
         plan.note("A possible gap is recorded for %s.".formatted(outbox.table()));
         followUps.merge(
             REGISTRY_VERSION, RECORD_GAP.formatted(Sql.literal(outbox.table())), String::concat);
@@ -326,7 +334,9 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     }
   }
 
-  private void planMigrations(Plan plan, IntFunction<String> followUp) throws SQLException {
+  /** Adds one step for all missing migrations, which the given action applies. */
+  void planMigrations(Plan plan, IntFunction<String> followUp, Plan.Action action)
+      throws SQLException {
     PostgresDatabase database = plan.context().database();
     List<String> printed = createSchema(database);
     printed.add(SchemaMigrator.script(part, installed, followUp));
@@ -337,31 +347,33 @@ record Migrations(SchemaScripts part, String schema, int installed) {
             : "Apply the %s migrations V%d to V%d in schema %s"
                 .formatted(name(), installed + 1, part.scripts().size(), schema),
         printed,
-        () -> migrate(plan.context(), followUp));
+        action);
+  }
+
+  /** Applies the missing migrations. */
+  void migrate(Context context, IntFunction<String> followUp) throws SQLException {
+    try {
+      SchemaMigrator.migrate(
+          context.database().dataSource(), part, schema, followUp, context.output()::warning);
+    } catch (SQLException | RuntimeException failure) {
+      reportProgress(context);
+      throw failure;
+    }
   }
 
   /**
-   * Applies the missing migrations. If a migration fails, this method reports the version that the
-   * schema has reached. Each migration commits separately, so the earlier migrations stay applied.
+   * Reports the version that the schema has reached before a migration failed. Each migration
+   * commits separately, so the earlier migrations stay applied.
    */
-  private void migrate(Context context, IntFunction<String> followUp) throws SQLException {
-    PostgresDatabase database = context.database();
+  void reportProgress(Context context) {
     try {
-      SchemaMigrator.migrate(
-          database.dataSource(), part, schema, followUp, context.output()::warning);
-    } catch (SQLException | RuntimeException failure) {
-      try {
-        int reached = SchemaMigrator.versions(database.connection(), part).getOrDefault(schema, 0);
-        if (reached > installed) {
-          context.output().field("applied", true);
-          context
-              .output()
-              .message("Applied the %s migrations up to V%d.".formatted(name(), reached));
-        }
-      } catch (SQLException unreadable) {
-        context.output().warning("Some migrations may have been applied.");
+      int reached = in(context.database(), part, schema).installed;
+      if (reached > installed) {
+        context.output().field("applied", true);
+        context.output().message("Applied the %s migrations up to V%d.".formatted(name(), reached));
       }
-      throw failure;
+    } catch (SQLException unreadable) {
+      context.output().warning("Some migrations may have been applied.");
     }
   }
 }

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -261,30 +260,6 @@ record OneTableMove(Control control, String table, Connector connector) {
           "Slot [%s] is still being read, although connector [%s] has stopped"
               .formatted(slot, name),
           "find its reader with the column active_pid of pg_replication_slots");
-    }
-  }
-
-  /**
-   * Resumes a connector whose settings have just changed, and waits until it runs. The worker can
-   * miss that request while it restarts the connector with those settings. It then ignores further
-   * ones, because its target state is unchanged, so this method stops the connector again first.
-   */
-  static void resume(Control control, String name) throws Exception {
-    Control briefly = new Control(control.context(), Duration.ofSeconds(3));
-    control.resume(name);
-    control.await(
-        () -> {
-          if (briefly.await(() -> control.status(name).state().matches("RUNNING|FAILED"))) {
-            return true;
-          } else if (control.status(name).state().equals("STOPPED")) {
-            control.stop(name);
-            control.resume(name);
-          }
-          return false;
-        });
-    Connector status = control.status(name);
-    if (!status.state().equals("RUNNING")) {
-      throw control.notRunning(status);
     }
   }
 

@@ -37,25 +37,32 @@ final class OneTableReturn {
       WHERE outbox_table <> ?::regclass AND outbox_is_published(outbox_table, ?::text)
       """;
 
+  /** Counts the events in the slot and the pending rows that the slot lacks for the user's table. */
   private static final String ONLY_IN_OUTBOX =
       """
       SELECT count(*) FROM (
-        SELECT FROM outbox_read_slot(?::text, ?::text, pg_current_wal_flush_lsn(), current_user, ARRAY[?::regclass::oid, ?::regclass::oid])
-        WHERE table_oid IS NOT NULL GROUP BY column_texts ->> 'id' HAVING bool_and(table_oid = ?::regclass)) AS events
+        SELECT FROM (
+          SELECT column_texts ->> 'id', table_oid = %2$s::regclass
+          FROM outbox_read_slot(?::text, ?::text, pg_current_wal_flush_lsn(), current_user, ARRAY[?::regclass::oid, %2$s::regclass::oid])
+          WHERE table_oid IS NOT NULL
+          UNION ALL SELECT id::text, true FROM %1$s WHERE published_at IS NULL
+            AND (position, id) NOT IN (SELECT position, id FROM outbox_unsettled WHERE outbox_table = %2$s::regclass)
+        ) AS found (id, is_in_outbox) GROUP BY id HAVING bool_and(is_in_outbox)) AS events
       """;
 
   /**
-   * Makes the outbox an unused one, so that no later command takes the slot for its own. The slot
-   * has seen all of its rows, but housekeeping could not prove that any more.
+   * Makes the outbox an unused one, so that no later command takes the slot for its own. It settles
+   * the pending rows, because the one-table connector gets their events from the slot.
    */
   private static final String RELEASE_SLOT =
       """
       SELECT outbox_end_adoption(%1$s::regclass, mark => NULL::text);
+      DELETE FROM %2$s WHERE published_at IS NULL AND transient;
       UPDATE %2$s SET published_at = now() WHERE published_at IS NULL;
       ALTER PUBLICATION %4$s DROP TABLE %2$s, outbox_heartbeat;
-      SELECT outbox_set_relay('unknown'::text, false, %3$s::regclass);
-      DELETE FROM outbox_marks WHERE outbox_table = %3$s::regclass;
-      DELETE FROM outbox_copies WHERE outbox_table = %3$s::regclass;
+      SELECT outbox_set_relay('unknown'::text, %3$s::regclass);
+      DELETE FROM outbox_baselines WHERE outbox_table = %3$s::regclass;
+      DELETE FROM outbox_unsettled WHERE outbox_table = %3$s::regclass;
       DELETE FROM outbox_slots WHERE slot_name = %5$s;
       """;
 
@@ -80,6 +87,10 @@ final class OneTableReturn {
   void plan(Plan plan) throws SQLException {
     if (!context.hasConnect()) {
       throw CommandException.usage("--to-one-table changes the connector", "add --connect");
+    } else if (!Registry.isConverted(database)) {
+      throw CommandException.refused(
+          "The outbox is older than V%d".formatted(Registry.CONVERTED_VERSION),
+          "run `outboxctl install` first");
     }
     Outbox outbox = outbox();
     Connector connector = connector(outbox);
@@ -98,7 +109,7 @@ final class OneTableReturn {
               .formatted(connector),
           () -> {
             worker.replace(result, config -> {});
-            OneTableMove.resume(control, connector.name());
+            control.resumeAndAwait(connector.name());
           });
     }
   }
@@ -115,7 +126,7 @@ final class OneTableReturn {
     }
     throw CommandException.refused(
         "No outbox has the slot and the publication of a one-table setup with " + table,
-        "omit --to-one-table; if the slot is lost, run `outboxctl recover` first");
+        "omit --to-one-table; if the slot is lost, let the connector replace it first");
   }
 
   private Connector connector(Outbox outbox) {
@@ -141,7 +152,7 @@ final class OneTableReturn {
           "give that table a relay of its own first");
     }
     Undelivered undelivered = new Undelivered(database, List.of(outbox), List.of(outbox));
-    requireOnlySlot(outbox, undelivered);
+    requireOnlySlot(outbox);
     if (connector.state().equals("RUNNING")) {
       plan.step(
           "Wait until the relay has delivered the events that were written so far",
@@ -156,40 +167,41 @@ final class OneTableReturn {
     plan.step(
         "Stop connector %s, end the adoption of %s, and take %s out of publication %s. Slot %s stays"
             .formatted(connector, table, outbox.table(), outbox.publication(), outbox.slot()),
-        () -> end(outbox, connector, undelivered));
+        () -> end(outbox, connector));
     plan.warn(
         "Every service must write to %s with oneTable(). From then on, no connector relays %s."
             .formatted(table, outbox.table()));
   }
 
   /** Refuses if anything but the slot has an undelivered event, or reports a loss. */
-  private void requireOnlySlot(Outbox outbox, Undelivered undelivered) throws SQLException {
+  private void requireOnlySlot(Outbox outbox) throws SQLException {
     UninstallCommand.requireSettled(database);
     String reason =
         database.text(
-            "SELECT coalesce(outbox_relay_obstacle(outbox_table), 'it has a possible gap: ' || possible_gap, CASE WHEN messages_until = 'infinity' THEN 'its writers emit messages' END) FROM outbox_registry WHERE outbox_table = ?::regclass",
+            "SELECT coalesce(outbox_relay_obstacle(outbox_table), 'it has a possible gap: ' || possible_gap) FROM outbox_registry WHERE outbox_table = ?::regclass",
             outbox.table());
     if (reason != null) {
       throw CommandException.refused(
           "Cannot leave %s, because %s".formatted(outbox.table(), reason),
           "`outboxctl status` names the remedy");
     }
-    long rows = undelivered.outsideSlots();
+    long rows =
+        database.number("SELECT count(*) FROM outbox_held WHERE outbox_table = ?::regclass", outbox.table());
     if (rows > 0) {
       throw CommandException.refused(
-          "%d event(s) wait in the tables of the installation, which the one-table connector does not read"
+          "%d event(s) are parked or held, and the one-table connector does not send those"
               .formatted(rows),
           "let the relay deliver them, and retry or discard parked events");
     }
   }
 
-  private void end(Outbox outbox, Connector connector, Undelivered undelivered) throws Exception {
+  private void end(Outbox outbox, Connector connector) throws Exception {
     try {
       OneTableMove.stop(control, connector.name(), outbox.slot());
       removal.withoutWriters(
           List.of(table, outbox.table()),
           () -> {
-            requireOnlySlot(outbox, undelivered);
+            requireOnlySlot(outbox);
             requireForwardedOnly(outbox);
             database.executeScript(
                 RELEASE_SLOT.formatted(
@@ -212,15 +224,13 @@ final class OneTableReturn {
   private void requireForwardedOnly(Outbox outbox) throws SQLException {
     long events =
         database.number(
-            ONLY_IN_OUTBOX,
+            ONLY_IN_OUTBOX.formatted(outbox.table(), Sql.literal(outbox.table())),
             outbox.slot(),
             outbox.publication(),
-            table,
-            outbox.table(),
-            outbox.table());
+            table);
     if (events > 0) {
       throw CommandException.refused(
-          "%d undelivered event(s) were written to %s instead of %s. Nothing was changed"
+          "%d undelivered event(s) are in %s, but the slot does not have them for %s. Nothing was changed"
               .formatted(events, outbox.table(), table),
           "deploy every service with oneTable(), let the relay catch up, and repeat this command");
     }

@@ -14,9 +14,9 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.render.ConnectorOptions;
 import org.outboxconnect.operations.internal.render.Relay;
+import org.outboxconnect.operations.internal.server.Control;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
-import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.internal.CreatedSchema;
@@ -32,21 +32,28 @@ final class OutboxSetup {
 
   final Target target;
   final Migrations migrations;
+  final Upgrade upgrade;
   private final Plan plan;
   private final PostgresDatabase database;
   private final List<Outbox> outboxes;
   private final String home;
   private final List<String> preparation = new ArrayList<>();
 
-  OutboxSetup(Plan plan, Migrations migrations, ConnectorOptions options, Adoption adoption)
+  OutboxSetup(
+      Plan plan,
+      Control control,
+      Migrations migrations,
+      ConnectorOptions options,
+      Adoption adoption,
+      boolean isScript)
       throws SQLException {
     this.plan = plan;
     this.database = plan.context().database();
     this.migrations = migrations;
     this.home = OutboxChoice.home(database, migrations);
     String table = OutboxChoice.named(database, migrations, options);
-    migrations.plan(plan);
-    this.outboxes = Registry.all(database, migrations.installed());
+    this.upgrade = new Upgrade(plan, control, migrations);
+    this.outboxes = upgrade.outboxes;
     Outbox current = OutboxChoice.select(plan.context(), outboxes, table, home);
     if (table == null) {
       table = adoption.chooseOutbox(database, options, outboxes, current, home);
@@ -54,6 +61,7 @@ final class OutboxSetup {
     }
     adoption.requireOwnOutbox(current);
     this.target = Target.choose(plan.context(), options, current, adoption);
+    upgrade.plan(options, isScript);
   }
 
   /**
@@ -85,7 +93,7 @@ final class OutboxSetup {
     }
     if (target.relay() == Relay.POLLING && !target.current().relay().equals("polling")) {
       prepare(
-          "Declare that %s is polled, so that writers keep every row".formatted(names.table()),
+          "Declare that %s is polled".formatted(names.table()),
           List.of(
               "SELECT outbox_create_polling(%1$s::regclass), outbox_set_relay('polling'::text, outbox => %1$s::regclass);"
                   .formatted(Sql.literal(names.table()))));
@@ -225,10 +233,6 @@ final class OutboxSetup {
                 .formatted(Sql.literal("{" + topics + "}"), Sql.literal(table))));
   }
 
-  CopySetup copies() {
-    return new CopySetup(plan.context(), target, migrations, outboxes, this::prepare);
-  }
-
   private void prepare(String description, List<String> statements) {
     plan.sql(description, statements);
     preparation.addAll(statements);
@@ -253,90 +257,67 @@ final class OutboxSetup {
     adoption.plan(plan, target.planned().table());
   }
 
-  /**
-   * Whether the outbox has had a slot that no longer works, or has a publication that the relay
-   * cannot use. Only {@code outboxctl recover} may replace the slot or the publication, so {@code
-   * install} must stop.
-   */
-  boolean needsRecovery() throws SQLException {
-    Outbox outbox = target.current();
-    return outbox.needsRecovery(database)
-        || hasUnusablePublication()
-        || (outbox.hadSlot()
-            && migrations.installed() >= 6
-            && database.text("SELECT outbox_relay_obstacle(?::regclass)", outbox.table()) != null);
-  }
-
-  private boolean hasUnusablePublication() {
+  /** Whether only {@code outboxctl recover} can continue, by replacing the publication. */
+  boolean hasUnusablePublication() {
     return target.relay() == Relay.CDC
         && !Outbox.isUsablePublication(target.planned().publication());
   }
 
-  /**
-   * Returns the error with which {@code install} stops if {@link #needsRecovery} is true. The error
-   * states the reason, and tells the user how to repair the outbox.
-   */
-  CommandException refusal(boolean isUpgraded) throws SQLException {
-    if (hasUnusablePublication()) {
-      return Outbox.unusablePublication(
-          target.planned().publication(),
-          new OutboxProblem("publication_name", "").remedy() + ", and then install again");
-    }
-    OutboxProblem problem =
-        isUpgraded || migrations.isCurrent() ? target.current().problem(database) : null;
-    if (problem != null && !problem.needsRecovery()) {
-      return CommandException.refused(problem.text(), problem.remedy() + "; then install again");
-    }
-    return CommandException.refused(
-        "The outbox had a slot, but that slot or its publication no longer works, and install does not replace them",
-        "run `outboxctl recover`, which restores the safety copies and reports any possible gap, and then install again");
+  /** Returns the error with which {@code install} stops if {@link #hasUnusablePublication}. */
+  CommandException refusal() {
+    return Outbox.unusablePublication(
+        target.planned().publication(),
+        new OutboxProblem("publication_name", "").remedy() + ", and then install again");
   }
 
   /**
-   * Plans to record a possible gap for an outbox that needs recovery. A <i>possible gap</i> is a
-   * warning that some events may never reach Kafka. The step is planned only if the installed
-   * schema is older than migration V5.
-   *
-   * <p>Such a schema does not record that the outbox has had a slot. After the upgrade, a second
-   * run of {@code install} would therefore mistake the outbox for a new one, and create a new slot.
-   * The recorded gap prevents this, because it shows that the outbox has had a slot.
+   * Plans to complete the publications of the outboxes that use CDC, and to replace their missing
+   * slots. It covers all outboxes of the installation, because the upgrade drops all their slots.
    */
-  void planGapNote() {
-    if (migrations.installed() < 5) {
-      plan.sql(
-          "Record a possible gap for " + target.planned().table(),
-          target.planned().slots().stream()
-              .map(
-                  slot ->
-                      "SELECT outbox_note_gap(%s::text, 'its slot or publication did not work at the upgrade'::text);"
-                          .formatted(Sql.literal(slot)))
-              .toList());
-    }
-  }
-
-  /**
-   * Plans to create the publications and slots of the outbox that is being installed. If the
-   * publication of an existing outbox lacks the heartbeat table, this method also plans to add that
-   * table.
-   */
-  void planSlots(Adoption adoption) throws SQLException {
-    Outbox names = target.planned();
+  void planRepairs() throws SQLException {
+    List<Outbox> withoutSlot = new ArrayList<>();
     for (Outbox outbox : outboxes) {
-      if (outbox.hadSlot() && !outbox.needsRecovery(database) && lacksHeartbeat(outbox)) {
+      if (!outbox.usesSlot()
+          || outbox.isPolled()
+          || !Outbox.isUsablePublication(outbox.publication())
+          || outbox.original(database) != null) {
+        continue;
+      }
+      boolean isIncomplete = upgrade.converts(outbox) || outbox.hasIncompletePublication(database);
+      if (isIncomplete) {
         plan.sql(
-            "Add the heartbeat table to publication " + outbox.publication(),
+            "Add what publication %s lacks of %s and the heartbeat table"
+                .formatted(String.join(", ", outbox.publications()), outbox.table()),
             Sql.files(outbox.table(), PUBLICATION));
       }
+      if (isIncomplete || outbox.lacksSlot(database) || isDroppedForGood(outbox)) {
+        withoutSlot.add(outbox);
+      }
     }
-    if (target.relay() == Relay.POLLING
-        || target.current().hadSlot()
-        || (adoption.hasSlot() && !target.inUse())) {
+    for (Outbox outbox : withoutSlot) {
+      planSlot(outbox, !upgrade.converts(outbox) && !outbox.lacksSlot(database));
+    }
+  }
+
+  /** An interrupted {@code drop-slot} can leave a slot that exists, but that no connector reads. */
+  private boolean isDroppedForGood(Outbox outbox) throws SQLException {
+    OutboxProblem problem = outbox.problem(database);
+    return problem != null && problem.code().equals("slot_dropped");
+  }
+
+  /** Plans to create the publications and slots of an outbox that has none yet. */
+  void planSlots(Adoption adoption) throws SQLException {
+    Outbox names = target.planned();
+    if (target.relay() == Relay.POLLING || target.inUse() || adoption.hasSlot()) {
       return;
     }
     plan.sql(
         "Publish %s in %s".formatted(names.table(), String.join(", ", names.publications())),
         Sql.files(names.table(), PUBLICATION));
-    boolean exist = target.planned().slots(database, "true").size() == names.shards();
+    planSlot(names, names.slots(database, "true").size() == names.shards());
+  }
+
+  private void planSlot(Outbox names, boolean exist) {
     plan.sql(
         (exist
                 ? "Use the existing slot %s"
@@ -355,20 +336,13 @@ final class OutboxSetup {
    * <p>Plan this step after the slot is created, because a registered CDC relay without a slot
    * looks as if its slot was lost.
    */
-  void planCdcSource(boolean readsMessages) {
+  void planCdcSource() {
     String table = target.planned().table();
     plan.sql(
         "Prepare the write functions of %s for OutboxCdcSource, because an event trigger may refuse that to the connector"
             .formatted(table),
         List.of(
-            "SELECT outbox_set_relay('cdc'::text, %s, %s::regclass);"
-                .formatted(readsMessages, Sql.literal(table))));
-  }
-
-  private boolean lacksHeartbeat(Outbox outbox) throws SQLException {
-    return !database.holds(
-        "SELECT true FROM pg_publication_tables WHERE pubname = ? AND schemaname = ? AND tablename = 'outbox_heartbeat'",
-        outbox.publications().get(0),
-        migrations.schema());
+            "SELECT outbox_set_relay('cdc'::text, outbox => %s::regclass);"
+                .formatted(Sql.literal(table))));
   }
 }

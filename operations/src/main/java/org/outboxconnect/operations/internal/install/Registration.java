@@ -27,13 +27,18 @@ public final class Registration {
 
   private static final String DETACH =
       """
-      UPDATE outbox_registry SET retired_after = NULL WHERE outbox_table = %1$s::regclass;
-      DELETE FROM outbox_marks WHERE outbox_table = %1$s::regclass;
       DELETE FROM outbox_slots WHERE slot_name IN (%2$s);
       DELETE FROM outbox_heartbeat WHERE slot_name IN (%2$s);
       SELECT outbox_clear_gap(%1$s::regclass);
       """;
 
+  private static final String DETACH_BEFORE_V37 =
+      """
+      UPDATE outbox_registry SET retired_after = NULL WHERE outbox_table = %1$s::regclass;
+      DELETE FROM outbox_marks WHERE outbox_table = %1$s::regclass;
+      """;
+
+  /** The safety copies belong to events that the slot of the original database delivers. */
   private static final String DETACH_COPIES =
       """
       DELETE FROM outbox_copies WHERE outbox_table = %1$s::regclass;
@@ -72,7 +77,8 @@ public final class Registration {
    * tables.
    */
   public static void planRestore(Plan plan) throws SQLException {
-    List<Outbox> lost = Registry.lost(plan.context().database());
+    PostgresDatabase database = plan.context().database();
+    List<Outbox> lost = Registry.lost(database);
     if (lost.isEmpty()) {
       return;
     }
@@ -80,13 +86,17 @@ public final class Registration {
     // leave the registry partly filled. A later run would not add the remaining outboxes, because
     // this method repairs only an empty registry.
     StringBuilder sql = new StringBuilder();
+    if (database.hasOur("outbox_baselines")) {
+      // The positions in these tables may have been reset together with the registry.
+      sql.append("DELETE FROM outbox_baselines; DELETE FROM outbox_unsettled;\n");
+    }
     for (Outbox outbox : lost) {
       sql.append(outbox.registration()).append('\n');
       if (outbox.isPolled()) {
         sql.append(
             "SELECT outbox_set_relay('polling'::text, outbox => %s::regclass);\n"
                 .formatted(Sql.literal(outbox.table())));
-      } else if (outbox.usesSlot()) {
+      } else if (outbox.usesSlot() && !Registry.isConverted(database)) {
         sql.append(
             "SELECT outbox_slot_made(%s::name, %s::name, true, %d);\n"
                 .formatted(
@@ -97,7 +107,7 @@ public final class Registration {
     }
     plan.note("The registry is empty, as after a TRUNCATE of all tables.");
     plan.sql(
-        "Register %s again, with the slots and publications that the write functions use"
+        "Register %s again, with the slots and publications that were registered before"
             .formatted(lost.stream().map(Outbox::table).collect(Collectors.joining(", "))),
         List.of(sql.toString()));
   }
@@ -144,13 +154,7 @@ public final class Registration {
     for (Outbox outbox : Registry.all(database)) {
       if (outbox.slots().equals(selected.slots())) {
         String old = outbox.slots().stream().map(Sql::literal).collect(Collectors.joining(", "));
-        sql.append(DETACH.formatted(Sql.literal(outbox.table()), old));
-        if (database.qualify("outbox_copies") != null) {
-          // Also delete the safety copies, from which events are restored if a slot is lost. These
-          // copies belong to events that were written in the original database, and that database's
-          // slot delivers those events.
-          sql.append(DETACH_COPIES.formatted(Sql.literal(outbox.table()), old));
-        }
+        sql.append(detach(database).formatted(Sql.literal(outbox.table()), old));
         sql.append(outbox.with(slot, outbox.publication(), outbox.shards()).registration())
             .append('\n');
       }
@@ -161,10 +165,22 @@ public final class Registration {
         List.of(sql.toString()));
     if (!plan.context().hasConnect()) {
       plan.warn(
-          "Give the copy's connector its own topics, or the copy's events and its unpublished rows go to those of %s."
+          "Give the copy's connector its own topics, or the copy's events and its pending rows go to those of %s."
               .formatted(original));
     }
     plan.warn("Both databases keep the same roles.");
-    plan.warn("If this database is not a copy, the transient events of its former slot are lost.");
+    if (!Registry.isConverted(database)) {
+      plan.warn("If this database is not a copy, the transient events of its former slot are lost.");
+    }
+  }
+
+  /** Returns the statements that delete the state of a slot, in the installed schema version. */
+  private static String detach(PostgresDatabase database) throws SQLException {
+    return (Registry.isConverted(database) ? "" : DETACH_BEFORE_V37)
+        + (database.qualify("outbox_copies") != null ? DETACH_COPIES : "")
+        + (database.hasOur("outbox_baselines")
+            ? "DELETE FROM outbox_baselines WHERE outbox_table = %1$s::regclass;\n"
+            : "")
+        + DETACH;
   }
 }

@@ -10,7 +10,7 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
  * Stops {@code outboxctl install} with an error if the server does not meet the requirements, or if
  * the connected role lacks a privilege that the installation needs.
  */
-final class ServerCheck {
+public final class ServerCheck {
 
   private ServerCheck() {}
 
@@ -50,11 +50,9 @@ final class ServerCheck {
           "current_setting('wal_level') = 'logical'",
           "CDC needs wal_level = logical",
           platform.cdcHint() + ", or use --relay polling");
-      require(
+      requireReplication(
           database,
-          "rolsuper OR rolreplication OR EXISTS (SELECT FROM pg_roles WHERE rolname = 'rds_replication') FROM pg_roles WHERE rolname = current_user",
-          "Role [%s] lacks REPLICATION, which it needs to create the slot"
-              .formatted(database.url().user()),
+          "create the slot",
           "have a DBA grant it or run the output of --print-sql, or use --relay polling");
       if (!database.holds(
           "SELECT true FROM pg_publication WHERE starts_with(pubname, ?)",
@@ -77,6 +75,17 @@ final class ServerCheck {
           "The server has too few free replication slots",
           "raise max_replication_slots and restart it");
     }
+  }
+
+  /** Throws unless the current role may create and drop slots. */
+  public static void requireReplication(PostgresDatabase database, String purpose, String hint)
+      throws SQLException {
+    require(
+        database,
+        "rolsuper OR rolreplication OR EXISTS (SELECT FROM pg_roles WHERE rolname = 'rds_replication') FROM pg_roles WHERE rolname = current_user",
+        "Role [%s] lacks REPLICATION, which it needs to %s"
+            .formatted(database.url().user(), purpose),
+        hint);
   }
 
   private static void require(

@@ -11,6 +11,7 @@ import org.outboxconnect.operations.internal.render.Relay;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Readers;
+import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.Sql;
 
 /**
@@ -93,9 +94,8 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
     }
     // The registry names no relay for this outbox, and the default is CDC. However, the polling
     // relay of earlier releases does not register, so such a relay may be reading the table. If
-    // install created a slot, the write functions would start to delete each row right after its
-    // insert, and the polling relay would never see those events. So if the table seems to be in
-    // use, the user has to choose the relay with --relay.
+    // install created a slot and a CDC connector, both relays would send its events. So if the
+    // table seems to be in use, the user has to choose the relay with --relay.
     if (options.relay != Relay.POLLING
         && database.holds("SELECT to_regclass(?) IS NOT NULL", current.table())) {
       boolean hasRows = database.holds("SELECT EXISTS (SELECT FROM " + current.table() + ")");
@@ -112,12 +112,17 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
   }
 
   /**
-   * Whether the outbox table contains only unpublished fallback rows. A fallback row is an event
-   * that a write function has left in the table because no slot could deliver it. Such rows do not
-   * indicate that a polling relay reads the table.
+   * Whether the outbox table contains only transient events that wait for their first relay. Such
+   * rows do not indicate that a polling relay reads the table. Before V37, they have a flag in
+   * {@code outbox_fallback}.
    */
   private static boolean isFirstInstallation(PostgresDatabase database, Outbox outbox)
       throws SQLException {
+    if (database.hasOur("outbox_registry") && Registry.isConverted(database)) {
+      return database.holds(
+          "SELECT NOT EXISTS (SELECT FROM %s WHERE published_at IS NOT NULL OR transient IS NOT TRUE)"
+              .formatted(outbox.table()));
+    }
     return database.hasOur("outbox_fallback")
         && database.holds(
             "SELECT NOT EXISTS (SELECT FROM %s AS event WHERE published_at IS NOT NULL OR NOT EXISTS (SELECT FROM outbox_fallback AS flag WHERE flag.outbox_table = %s::regclass AND flag.position = event.position))"
@@ -129,7 +134,7 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
         || !requireNonNullElse(options.publication, names.publication()).equals(names.publication())
         || requireNonNullElse(options.shards, names.shards()) != names.shards()) {
       throw CommandException.refused(
-          "%s uses slot [%s], publication [%s] and %d shard(s), and a change would strand events"
+          "%s uses slot [%s], publication [%s] and %d shard(s), and install does not change these"
               .formatted(names.table(), names.slot(), names.publication(), names.shards()),
           "omit these options; docs/operations/sharding.md covers resharding");
     }

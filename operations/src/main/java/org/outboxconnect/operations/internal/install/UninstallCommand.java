@@ -155,7 +155,7 @@ public final class UninstallCommand extends Subcommand {
     plan.note(plan.context().output().advice(removal.describeRest()));
     plan.step("Check that none of your objects depends on the outbox", removal::rehearse);
     if (!discard) {
-      planCatchUp(plan, control, undelivered, !connectors.isEmpty());
+      planCatchUp(plan, control, undelivered, connectors);
     }
     List<String> running = new ArrayList<>();
     if (!connectors.isEmpty()) {
@@ -163,7 +163,9 @@ public final class UninstallCommand extends Subcommand {
           "Stop connector " + String.join(", ", connectors),
           () -> stop(control, connectors, running, owning, undelivered));
     }
-    planRetirement(plan, control.context(), owning, undelivered);
+    if (!discard && !Registry.isConverted(database)) {
+      planEndOfMessages(plan, owning);
+    }
     List<String> tables = outboxes.stream().map(Outbox::table).toList();
     List<String> locked = new ArrayList<>(database.query(ADOPTED, row -> row.getString(1)));
     locked.addAll(tables);
@@ -297,10 +299,10 @@ public final class UninstallCommand extends Subcommand {
         throw CommandException.refused(
             "The installation in schema [%s] shares slot [%s]".formatted(other, outbox.slot()),
             "move its outboxes to a slot of their own first");
-      } else if (obstacle != null && !discard) {
+      } else if (obstacle != null && !discard && !Registry.isConverted(database)) {
         throw CommandException.refused(
             "Events may be undelivered, because " + obstacle,
-            "run outboxctl recover, or give them up with --discard-undelivered");
+            "run outboxctl install and let the relay catch up, or give them up with --discard-undelivered");
       }
       found.add(outbox);
     }
@@ -334,11 +336,10 @@ public final class UninstallCommand extends Subcommand {
   }
 
   private static void planCatchUp(
-      Plan plan, Control control, Undelivered undelivered, boolean hasConnector)
+      Plan plan, Control control, Undelivered undelivered, Set<String> connectors)
       throws SQLException {
     PostgresDatabase database = control.context().database();
-    if (!hasConnector
-        || !(undelivered.isReading("FFFFFFFF/FFFFFFFF") || Readers.hasPoller(database))) {
+    if (connectors.stream().noneMatch(name -> control.status(name).state().equals("RUNNING"))) {
       Undelivered.requireNone(undelivered.count(), CATCH_UP);
       return;
     }
@@ -384,23 +385,24 @@ public final class UninstallCommand extends Subcommand {
   }
 
   /**
-   * Plans to retire the slots whose writers emit logical decoding messages, because no lock keeps
-   * those writers out. The step copies any event that was written after the connectors were stopped
-   * into the outbox table, and drops the slot. If it has copied one, the command fails. It has not
-   * dropped any table at that point, so the event is not lost.
+   * Plans to make the writers of a schema before V37 write rows instead of logical decoding
+   * messages. No lock keeps a writer of messages out, so the last check could miss its event.
    */
-  private void planRetirement(
-      Plan plan, Context context, List<Outbox> withSlots, Undelivered undelivered) {
-    Set<List<String>> planned = new HashSet<>();
+  private static void planEndOfMessages(Plan plan, List<Outbox> withSlots) throws SQLException {
     for (Outbox outbox : withSlots) {
-      if (!discard && outbox.messages() && planned.add(outbox.slots())) {
-        plan.step(
-            "Retire slot " + String.join(", ", outbox.slots()),
-            () -> {
-              Sql.run(context, Sql.files(outbox.table(), "recovery/retire_slot.sql"));
-              Undelivered.requireNone(
-                  undelivered.rows(), "stop the writers and deliver them with outboxctl recover");
-            });
+      if (plan.context()
+          .database()
+          .holds(
+              "SELECT messages_until > now() FROM outbox_registry WHERE outbox_table = ?::regclass",
+              outbox.table())) {
+        plan.sql(
+            "Stop the writers of %s from emitting logical decoding messages, and wait for open transactions"
+                .formatted(outbox.table()),
+            List.of(
+                "SELECT outbox_set_relay(%s::text, false, %s::regclass)"
+                    .formatted(Sql.literal(outbox.relay()), Sql.literal(outbox.table())),
+                "SELECT outbox_await_transactions(%s::text)"
+                    .formatted(Sql.literal(outbox.slots().get(0)))));
       }
     }
   }

@@ -11,20 +11,21 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.server.Connector;
+import org.outboxconnect.operations.internal.server.Control;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Registry;
+import org.outboxconnect.operations.internal.server.SlotDrop;
 import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.internal.OutboxProblem;
 
 /**
  * Replaces a publication whose name no connector can use, such as a name with capitals.
  *
- * <p>Renaming the publication would lose events. When PostgreSQL decodes a change, it looks the
- * publication up in the catalog as it was when the change was written. After a rename, a connector
- * would ask for the new name. That name did not exist when the events in the slot were written, so
- * the connector would never receive them. This class therefore first copies the slot's undelivered
- * events into the outbox table and drops the slot. It then creates a publication with the new name.
+ * <p>Renaming the publication would not work. When PostgreSQL decodes a change, it looks the
+ * publication up in the catalog as it was when the change was written, and the new name did not
+ * exist then. This class therefore drops the slot, and creates a publication with the new name. The
+ * connector sends the undelivered events from the table.
  */
 final class PublicationChange {
 
@@ -129,18 +130,15 @@ final class PublicationChange {
   }
 
   /**
-   * Plans to save the undelivered events of the slots, to drop the slots, and to create the new
-   * publication. The caller must then plan to recreate the slots.
+   * Plans to drop the slots, and to create the new publication. The caller must then plan to
+   * recreate the slots.
    */
-  void planOutboxes(Plan plan) {
+  void planOutboxes(Plan plan, Control control) throws SQLException {
     if (moved.isEmpty()) {
       return;
     }
     Outbox old = moved.get(0);
-    plan.step(
-        "Copy the undelivered events of slot %s into the outbox, and drop the slot"
-            .formatted(old.slot()),
-        () -> Sql.run(context, Sql.files(old.table(), "recovery/retire_slot.sql")));
+    new SlotDrop(control, old).plan(plan);
     plan.step(
         "Register and create publication %s. Publication %s stays: drop it unless something else reads it"
             .formatted(newName, old.publication()),

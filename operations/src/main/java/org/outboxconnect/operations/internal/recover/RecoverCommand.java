@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -25,8 +26,6 @@ import org.outboxconnect.operations.internal.server.OutboxOption;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Readers;
 import org.outboxconnect.operations.internal.server.Registry;
-import org.outboxconnect.operations.internal.server.Roles;
-import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import picocli.CommandLine.Command;
@@ -37,29 +36,19 @@ import picocli.CommandLine.Option;
 @Command(
     name = "recover",
     description = {
-      "Repair the slots, publications and offsets of CDC relays, and report what may be lost.",
-      "It keeps every slot that can still deliver, resumes stopped connectors, and changes nothing on a healthy outbox. Writers can keep running. It needs the privileges of install."
+      "Repair what a CDC connector cannot repair by itself.",
+      "That is a broken publication, a truncated registry, a slot that was dropped for good, and an offset that a connector with exactly-once delivery has rejected. It resumes stopped connectors, and changes nothing on a healthy outbox. Writers can keep running. It needs the privileges of install."
     })
 public final class RecoverCommand extends Subcommand {
 
-  private static final String GAP_START =
-      """
-      SELECT to_char(since AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') FROM outbox_gap_starts WHERE outbox_table = ?::regclass
-      """;
-
-  /**
-   * Reads how many safety copies have been restored on this database connection. A <i>safety
-   * copy</i> is a copy of an event in a table, from which the event can be restored if the slot is
-   * lost. The SQL functions keep that count in the setting {@code outbox.restored_copies}.
-   */
-  private static final String RESTORED_COPIES =
-      "SELECT coalesce(nullif(current_setting('outbox.restored_copies', true), '')::bigint, 0)";
+  /** The faults that the connector repairs by itself, while it delivers from the table. */
+  private static final Set<String> HEALED =
+      Set.of("slot_missing", "slot_invalidated", "slot_undecodable");
 
   /**
    * Makes the server check regularly that this client is still connected. Without that check, the
-   * server would keep restoring safety copies after this command was interrupted. PostgreSQL on
-   * Windows does not support the check and rejects the setting, so the statement ignores that
-   * error.
+   * server would keep creating a slot after this command was interrupted. PostgreSQL on Windows
+   * does not support the check and rejects the setting, so the statement ignores that error.
    */
   private static final String END_WITH_CLIENT =
       "DO $$ BEGIN SET client_connection_check_interval = 200; EXCEPTION WHEN invalid_parameter_value THEN NULL; END $$";
@@ -68,25 +57,10 @@ public final class RecoverCommand extends Subcommand {
   @Mixin private ChangeOptions change = new ChangeOptions();
 
   @Option(
-      names = "--no-connector",
-      order = 1,
-      description =
-          "Repair only the database. A connector of Debezium's own class must be stopped, with its offsets deleted.")
-  private boolean noConnector;
-
-  @Option(
-      names = "--delete-resent",
-      order = 2,
-      description =
-          "Delete the unpublished rows as they are resent. Only if services write no retained events.")
-  private boolean deleteResent;
-
-  @Option(
       names = "--timeout",
       paramLabel = "DURATION",
       order = 3,
-      description =
-          "How long to wait for a connector, for a slot to be released, or for another slot to release WAL before restoring puts it at risk. Default: 2m.")
+      description = "How long to wait for a connector, or for open transactions. Default: 2m.")
   private String timeout = "2m";
 
   @Option(
@@ -102,16 +76,13 @@ public final class RecoverCommand extends Subcommand {
   /**
    * The state of one outbox after the recovery.
    *
-   * @param possibleGap the reason why {@code TRANSIENT} events may have been lost; null if no
-   *     possible gap is recorded
-   * @param deliveredUntil a time before which all events were delivered; null if no such time is
-   *     known
+   * @param possibleGap the reason why events may have been lost; null if no possible gap is
+   *     recorded
    */
   record Result(
       String outbox,
       @Nullable String problem,
       @Nullable String possibleGap,
-      @Nullable String deliveredUntil,
       @Nullable String problemCode) {}
 
   @Override
@@ -123,6 +94,7 @@ public final class RecoverCommand extends Subcommand {
     new PostgresAdmin(database).requireSupported();
     Plan registration = new Plan(context);
     if (database.locate("outbox_registry").isPresent()) {
+      requireConverted(database);
       Registration.requireOwners(database);
       Registration.planRestore(registration);
     } else {
@@ -134,7 +106,7 @@ public final class RecoverCommand extends Subcommand {
     List<Diagnosis> diagnoses = diagnose(context);
     PublicationChange replacement = new PublicationChange(context, diagnoses, publication);
     for (Diagnosis diagnosis : diagnoses) {
-      checkPreconditions(context, diagnosis);
+      checkConnectors(context, diagnosis);
     }
     database.execute(
         "SELECT set_config('outbox.recovery_timeout', ?, false)",
@@ -146,7 +118,7 @@ public final class RecoverCommand extends Subcommand {
             diagnoses.stream()
                 .flatMap(each -> Stream.concat(each.findings().stream(), each.standbys.stream()))
                 .toList());
-    Plan plan = new Procedure(control, replacement).plan(diagnoses, deleteResent);
+    Plan plan = new Procedure(control, replacement).plan(diagnoses);
     if (!plan.isEmpty()) {
       // PostgreSQL can be configured to hold a logical slot back until certain standbys have
       // received the WAL. A step of the plan that reads the slot would then have to wait too. So
@@ -160,6 +132,14 @@ public final class RecoverCommand extends Subcommand {
     ExitCode code = report(context, diagnoses, applied);
     requireRunning(control, diagnoses, applied);
     return hasNewOutbox ? ExitCode.FINDINGS : code;
+  }
+
+  private static void requireConverted(PostgresDatabase database) throws SQLException {
+    if (!Registry.isConverted(database)) {
+      throw CommandException.refused(
+          "The outbox is older than V%d".formatted(Registry.CONVERTED_VERSION),
+          "run `outboxctl install`, whose upgrade also replaces a broken slot or publication");
+    }
   }
 
   private static void refuseDroppedSchema(Context context) throws SQLException {
@@ -201,40 +181,23 @@ public final class RecoverCommand extends Subcommand {
     return diagnoses;
   }
 
-  private void checkPreconditions(Context context, Diagnosis diagnosis) throws SQLException {
+  private static void checkConnectors(Context context, Diagnosis diagnosis) {
     Readers readers = diagnosis.readers;
-    if (!diagnosis.faults.isEmpty()) {
-      // outbox_recovery_slots raises an error if a slot belongs to another database. Call it here,
-      // so that the command is refused before it has stopped a connector.
-      context
-          .database()
-          .executeScript(
-              "BEGIN; SET LOCAL ROLE %s; SELECT outbox_recovery_slots(%s::regclass); ROLLBACK"
-                  .formatted(
-                      Roles.find(context.database()).orElse(Roles.SHARED).name("owner"),
-                      Sql.literal(diagnosis.outbox.table())));
+    for (Connector connector : readers.confirmed()) {
+      if (connector.model().isDebezium()) {
+        throw CommandException.refused(
+            "Connector [%s] has Debezium's own class, which leaves every row pending"
+                .formatted(connector),
+            "run `outboxctl install --connect URL`, which moves it to OutboxCdcSource");
+      }
     }
-    boolean isUnidentified =
-        !readers.unconfirmed().isEmpty() || !context.hasConnect() || readers.confirmed().isEmpty();
-    String doubt =
-        !context.hasConnect()
-            ? "Without --connect, connectors and their offsets are not checked"
-            : readers.unconfirmed().isEmpty()
-                ? "No connector of this cluster reads " + diagnosis.outbox.table()
-                : readers.doubt();
-    if (isUnidentified
-        && !noConnector
-        && diagnosis.mayBeDebezium()
-        && !diagnosis.faults.isEmpty()) {
-      throw CommandException.refused(
-          "%s, and Debezium's own class needs its offsets deleted. %s"
-              .formatted(diagnosis.findings().get(0).replaceFirst("\\.$", ""), doubt),
-          "add --connect and, to name the connector, --connector; if there is none, run `outboxctl recover --no-connector`");
-    } else if (isUnidentified && !noConnector) {
-      context
-          .output()
-          .warning(
-              doubt + (readers.unconfirmed().isEmpty() ? "." : ". If it does, add --connector."));
+    Output output = context.output();
+    if (!context.hasConnect()) {
+      output.warning("Without --connect, connectors and their offsets are not checked.");
+    } else if (!readers.unconfirmed().isEmpty()) {
+      output.warning(readers.doubt() + ". If it does, add --connector.");
+    } else if (readers.confirmed().isEmpty()) {
+      output.warning("No connector of this cluster reads %s.".formatted(diagnosis.outbox.table()));
     }
   }
 
@@ -242,17 +205,21 @@ public final class RecoverCommand extends Subcommand {
       throws SQLException {
     Output output = context.output();
     List<Result> results = new ArrayList<>();
-    List<String> held = new ArrayList<>();
+    List<String> failed = new ArrayList<>();
     for (Diagnosis diagnosis : diagnoses) {
       String table = diagnosis.outbox.table();
       OutboxProblem problem = diagnosis.outbox.problem(context.database());
-      String start = context.database().text(GAP_START, table);
-      if (problem != null) {
+      if (problem != null && HEALED.contains(problem.code())) {
+        output.warning(
+            problem.text()
+                + " [Hint: a running connector replaces the slot once Kafka acknowledges; to create it now, run `outboxctl install`]");
+      } else if (problem != null) {
+        failed.add(table);
         output.error("%s [Hint: %s]".formatted(problem.text(), problem.remedy()));
       }
       for (String standby : applied ? diagnosis.standbys() : diagnosis.standbys) {
         output.error(standby);
-        held.add(table);
+        failed.add(table);
       }
       results.add(
           new Result(
@@ -261,33 +228,17 @@ public final class RecoverCommand extends Subcommand {
               context
                   .database()
                   .text("SELECT possible_gap FROM outbox_status WHERE outbox_table = ?", table),
-              start,
               problem == null ? null : problem.code()));
     }
     output.field("outboxes", results);
-    output.field("restored_copies", context.database().number(RESTORED_COPIES));
     for (Result result : results) {
       if (result.possibleGap() != null) {
-        output.warning(
-            "%s may have lost transient events%s: %s. Retained and fallback rows are not affected. Write the lost events again from your service's data, then run `%s`."
-                .formatted(
-                    result.outbox(),
-                    result.deliveredUntil() == null
-                        ? ""
-                        : " that were committed after " + result.deliveredUntil(),
-                    result.possibleGap(),
-                    Outbox.clearGap(context.database(), result.outbox())));
-      } else if (result.problem() == null && !held.contains(result.outbox())) {
-        output.message(
-            result.outbox()
-                + (applied
-                    ? " now has a working slot. No loss was detected."
-                    : " has a working slot."));
+        output.warning(Outbox.gapWarning(context.database(), result.outbox(), result.possibleGap()));
+      } else if (result.problem() == null && !failed.contains(result.outbox())) {
+        output.message(result.outbox() + (applied ? " now" : "") + " has a working slot.");
       }
     }
-    return held.isEmpty() && results.stream().allMatch(result -> result.problem() == null)
-        ? ExitCode.OK
-        : ExitCode.FINDINGS;
+    return failed.isEmpty() ? ExitCode.OK : ExitCode.FINDINGS;
   }
 
   /**

@@ -83,14 +83,6 @@ public final class ConnectClient {
         .formatted(method, TerminalText.shellWord(base + ConnectorModel.path(connector) + action));
   }
 
-  /**
-   * Returns the LSN from which a Debezium {@code PostgresConnector} would resume, or 0 if the
-   * connector has no stored offset.
-   */
-  public long storedLsn(Connector connector) {
-    return storedOffset(connector).map(offset -> offset.path("lsn").asLong()).orElse(0L);
-  }
-
   /** Returns the possible gap that {@code OneTableOutboxSource} keeps in its stored offset. */
   Optional<PossibleGap> storedGap(Connector connector) {
     return storedOffset(connector)

@@ -104,6 +104,31 @@ public record Control(Context context, Duration timeout) {
   }
 
   /**
+   * Resumes a connector whose settings may have just changed, and waits until it runs. The worker
+   * can miss that request while it restarts the connector with those settings. It then ignores
+   * further ones, because its target state is unchanged, so this method stops the connector again
+   * first.
+   */
+  public void resumeAndAwait(String name) throws Exception {
+    Control briefly = new Control(context, Duration.ofSeconds(3));
+    resume(name);
+    await(
+        () -> {
+          if (briefly.await(() -> status(name).state().matches("RUNNING|FAILED"))) {
+            return true;
+          } else if (status(name).state().equals("STOPPED")) {
+            stop(name);
+            resume(name);
+          }
+          return false;
+        });
+    Connector status = status(name);
+    if (!status.state().equals("RUNNING")) {
+      throw notRunning(status);
+    }
+  }
+
+  /**
    * Returns the error to report for a connector that is not running. If the connector has failed,
    * the message includes the most useful line of its stack trace.
    */

@@ -26,9 +26,7 @@ import org.outboxconnect.schema.internal.RelayInstance;
  * @param slot the slot's name without the shard suffix. The suffix is, for example, {@code _2_0}
  *     for shard 0 of 2. The name in {@code publication} also omits that suffix.
  * @param publishedShards how many of the shards' publications contain the table
- * @param hadSlot whether writers have relied on a slot to deliver their events. If that is true and
- *     the slot is missing, events may have been lost
- * @param messages whether writers may emit logical decoding messages
+ * @param hadSlot whether a CDC relay has registered, or a slot has been created for the outbox
  */
 public record Outbox(
     String table,
@@ -38,9 +36,7 @@ public record Outbox(
     String publication,
     int shards,
     int publishedShards,
-    boolean hadSlot,
-    boolean retired,
-    boolean messages) {
+    boolean hadSlot) {
 
   /**
    * The end of an error's hint that tells the user to recreate a deleted connector. It reminds the
@@ -61,12 +57,24 @@ public record Outbox(
       FROM outbox_registry WHERE outbox_table = ?::regclass
       """;
 
+  /** PostgreSQL 14 has no column lists, so the query reads {@code attnames} through JSON. */
+  private static final String COMPLETE_PUBLICATIONS =
+      """
+      SELECT count(*) FROM pg_publication_tables AS published
+      WHERE pubname = ANY (?::name[]) AND format('%I.%I', schemaname, tablename) = ?
+        AND coalesce(to_jsonb(published) -> 'attnames' @>
+          '["id", "aggregate_type", "aggregate_id", "event_type", "payload", "headers", "position", "transient"]', true)
+        AND EXISTS (
+          SELECT FROM pg_publication_tables AS beat JOIN pg_namespace ON nspname = beat.schemaname JOIN pg_class ON relnamespace = pg_namespace.oid
+          WHERE beat.pubname = published.pubname AND beat.tablename = relname AND pg_class.oid = to_regclass('outbox_heartbeat'))
+      """;
+
   /**
    * Describes an outbox that does not exist yet. Its slot and its publication have the default name
    * {@code outbox}.
    */
   public static Outbox unregistered(String table) {
-    return new Outbox(table, table, "unknown", "outbox", "outbox", 1, 0, false, false, false);
+    return new Outbox(table, table, "unknown", "outbox", "outbox", 1, 0, false);
   }
 
   static Outbox read(ResultSet row) throws SQLException {
@@ -78,9 +86,7 @@ public record Outbox(
         row.getString("publication"),
         row.getInt("shards"),
         row.getInt("published"),
-        row.getBoolean("had_slot"),
-        row.getBoolean("retired"),
-        row.getBoolean("messages"));
+        row.getBoolean("had_slot"));
   }
 
   /**
@@ -101,16 +107,7 @@ public record Outbox(
           "use 1 to 63 bytes");
     }
     return new Outbox(
-        table,
-        plainName,
-        relay,
-        newSlot,
-        newPublication,
-        newShards,
-        publishedShards,
-        hadSlot,
-        retired,
-        messages);
+        table, plainName, relay, newSlot, newPublication, newShards, publishedShards, hadSlot);
   }
 
   /**
@@ -172,7 +169,7 @@ public record Outbox(
   }
 
   /**
-   * Whether the outbox uses or has used a slot. That is the case if writers have relied on a slot,
+   * Whether the outbox uses or has used a slot. That is the case if {@link #hadSlot} is true,
    * or if one of the outbox's publications contains its table. The components {@code slot} and
    * {@code publication} do not answer the question, because they hold default names even if the
    * outbox never uses a slot.
@@ -243,15 +240,18 @@ public record Outbox(
         .anyMatch(RelayInstance::isEmbedded);
   }
 
+  /** Whether a slot of the outbox is missing or invalidated. */
+  public boolean lacksSlot(PostgresDatabase database) throws SQLException {
+    return slots(database, "wal_status <> 'lost'").size() < shards;
+  }
+
   /**
-   * Whether the outbox has had a slot, and that slot or its publication has stopped working. The
-   * result is also true if an operator has retired the slot, which means given it up on purpose.
+   * Whether a publication of the outbox is missing, or lacks the outbox, one of its columns or the
+   * heartbeat table. The script {@code admin/2_publication.sql} adds all of these.
    */
-  public boolean needsRecovery(PostgresDatabase database) throws SQLException {
-    return hadSlot
-        && (retired
-            || publishedShards < shards
-            || slots(database, "wal_status <> 'lost'").size() < shards);
+  public boolean hasIncompletePublication(PostgresDatabase database) throws SQLException {
+    return database.number(COMPLETE_PUBLICATIONS, publications().toArray(String[]::new), table)
+        < shards;
   }
 
   /** Whether the outbox's write functions accept binary payloads and tombstones. */
@@ -275,6 +275,13 @@ public record Outbox(
    */
   public static String clearGap(PostgresDatabase database, String table) throws SQLException {
     return "SELECT %s.outbox_clear_gap(%s)".formatted(Registry.home(database), Sql.literal(table));
+  }
+
+  /** Returns the warning about an outbox's possible gap, with the statement that clears it. */
+  public static String gapWarning(PostgresDatabase database, String table, String reason)
+      throws SQLException {
+    return "%s may have lost events: %s. Compare your service's data with the topics, then run `%s`."
+        .formatted(table, reason, clearGap(database, table));
   }
 
   /**

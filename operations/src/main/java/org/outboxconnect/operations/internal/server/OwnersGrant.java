@@ -40,7 +40,7 @@ public final class OwnersGrant {
 
   /**
    * The statements that let the database's owner read one relation. For the table {@code
-   * outbox_copies}, they also grant {@code SELECT} on the column {@code event}. That column
+   * outbox_held}, they also grant {@code SELECT} on the column {@code event_id}. That column
    * privilege gives no further access. It is a marker by which {@link #exists} distinguishes the
    * grant of {@code outboxctl install} from a grant that the user has made.
    */
@@ -50,8 +50,8 @@ public final class OwnersGrant {
             EXECUTE format('GRANT USAGE ON SCHEMA %s TO %s', object.schema, reader);
           END IF;
           EXECUTE format('GRANT SELECT ON %s TO %s', object.name, reader);
-          IF object.relname = 'outbox_copies' THEN -- this adds nothing, but tells the grant from one of yours
-            EXECUTE format('GRANT SELECT (event) ON %s TO %s', object.name, reader);
+          IF object.relname = 'outbox_held' THEN -- this adds nothing, but tells the grant from one of yours
+            EXECUTE format('GRANT SELECT (event_id) ON %s TO %s', object.name, reader);
           END IF;""";
 
   private static final String REVOKE =
@@ -66,7 +66,8 @@ public final class OwnersGrant {
   private static final String IS_MARKED =
       """
       SELECT true FROM pg_attribute, aclexplode(attacl), pg_database
-      WHERE attrelid = to_regclass('outbox_copies') AND attname = 'event' AND datname = current_database() AND grantee = datdba
+      WHERE (attrelid, attname) IN ((to_regclass('outbox_held'), 'event_id'), (to_regclass('outbox_copies'), 'event'))
+        AND datname = current_database() AND grantee = datdba
       """;
 
   private static final String HAS_OTHER_MEMBERS =
@@ -99,7 +100,7 @@ public final class OwnersGrant {
   /**
    * Whether {@code install} has made this grant for the outbox on the search path. A similar grant
    * by the user does not count: {@code install} marks its own grant with a redundant column
-   * privilege on {@code outbox_copies}.
+   * privilege on {@code outbox_held}, or before V37 on {@code outbox_copies}.
    */
   public static boolean exists(PostgresDatabase database) throws SQLException {
     return database.holds(IS_MARKED);

@@ -79,13 +79,13 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
    * outbox_connect}. So if there is no other installation, the connector must be reading this
    * outbox.
    *
-   * <p>The query counts the tables named {@code outbox_marks}, because each installation has one
+   * <p>The query counts the tables named {@code outbox_registry}, because each installation has one
    * such table.
    */
   private static boolean isOnlyOneInOwnSchema(PostgresDatabase database, Outbox outbox) {
     try {
       return outbox.table().equals(Installations.OWN_SCHEMA + ".outbox")
-          && database.holds("SELECT count(*) <= 1 FROM pg_tables WHERE tablename = 'outbox_marks'");
+          && database.holds("SELECT count(*) <= 1 FROM pg_tables WHERE tablename = 'outbox_registry'");
     } catch (SQLException unknown) {
       // Ignore the failed query, and treat the connector as unconfirmed. The command's next query
       // reports the failure of the database.

@@ -10,13 +10,16 @@ import java.util.List;
  */
 public final class Registry {
 
+  /** The first schema version in which every event keeps its row until Kafka has it. */
+  public static final int CONVERTED_VERSION = 37;
+
   private static final String OUTBOXES =
       """
       SELECT format('%I.%I', nspname, relname) AS quoted, nspname || '.' || relname AS plain, entry.*, (
         SELECT count(*) FROM generate_series(0, shards - 1) AS shard JOIN pg_publication_tables
           ON pubname = (CASE shards WHEN 1 THEN publication ELSE concat_ws('_', publication, shards, shard) END)::name
         WHERE schemaname = nspname AND tablename = relname) AS published
-      FROM (SOURCE) AS entry (id, relay, slot, publication, shards, had_slot, retired, messages)
+      FROM (SOURCE) AS entry (id, relay, slot, publication, shards, had_slot)
       JOIN pg_class ON pg_class.oid = id JOIN pg_namespace ON pg_namespace.oid = relnamespace
       JOIN pg_attribute ON attrelid = id AND attname = 'position' AND attidentity <> ''
       ORDER BY 1
@@ -25,8 +28,7 @@ public final class Registry {
   private static final String REGISTERED =
       """
       SELECT outbox_table::oid, relay, slot_name, publication_name, shards,
-        relay <> 'polling' AND (relay = 'cdc' OR possible_gap IS NOT NULL OR retired_after IS NOT NULL OR %s),
-        retired_after IS NOT NULL, messages_until = 'infinity'
+        relay <> 'polling' AND (relay = 'cdc' OR possible_gap IS NOT NULL OR %s)
       FROM outbox_registry
       """;
 
@@ -40,8 +42,7 @@ public final class Registry {
       SELECT DISTINCT ON (1) class.oid, 'unknown', coalesce(names[1], 'outbox'), coalesce(names[2], 'outbox'), coalesce(names[3], '1')::integer,
         class.oid IN (SELECT outbox_table::oid FROM outbox_marks UNION ALL
           SELECT prrelid FROM pg_publication_rel JOIN pg_publication AS publication ON publication.oid = prpubid
-          WHERE starts_with(pubname, coalesce(names[2], 'outbox'))),
-        false, false
+          WHERE starts_with(pubname, coalesce(names[2], 'outbox')))
       FROM pg_class AS class JOIN pg_proc AS emit ON pronamespace = relnamespace AND proname = relname || '_emit',
       regexp_match(obj_description(emit.oid, 'pg_proc'),
         'while slot "([a-z0-9_]+)" of this database can be read and publication "(.*)" has the table(?:, in each of ([0-9]+) shards)?, and') AS names
@@ -50,21 +51,35 @@ public final class Registry {
       """;
 
   /**
-   * Reconstructs the outboxes from the source of their generated write functions, if the registry
-   * is empty. The source contains the names of each shard's slot and publication, because the
-   * functions check them. Some write functions have no such check, because they leave every row in
-   * the table, as they do for a polling relay. For an outbox with such functions, the query returns
-   * the default slot and publication names.
+   * Reconstructs the outboxes from their generated functions {@code <table>_names}. The query reads
+   * the source of such a function, because the current role may not be allowed to call it.
    */
-  private static final String GENERATED =
+  private static final String NAMED =
+      """
+      SELECT class.oid, CASE WHEN (names -> 'is_polled')::boolean THEN 'polling' ELSE 'unknown' END,
+        names ->> 'slot', names ->> 'publication', (names -> 'shards')::integer, false
+      FROM pg_class AS class JOIN pg_proc ON pronamespace = relnamespace AND proname::text = relname || '_names' AND starts_with(prosrc, '-- Made by outbox_create'),
+      regexp_match(prosrc, $$SELECT +(E?)'(.*)'::jsonb$$) AS literal,
+      CAST(replace(CASE literal[1] WHEN 'E' THEN replace(literal[2], repeat(chr(92), 2), chr(92)) ELSE literal[2] END, $$''$$, $$'$$) AS jsonb) AS names
+      WHERE EXISTS (
+        SELECT FROM pg_proc AS append WHERE append.pronamespace = relnamespace AND append.proname::text = relname || '_append'
+          AND strpos(append.prosrc, format('coalesce(given.id, %I.outbox_uuidv7()', current_schema())) > 0)
+      """;
+
+  /**
+   * Reconstructs the outboxes of a schema before V37 from the source of their write functions. That
+   * source contains the names of each shard's slot and publication, because the functions check
+   * them. Under polling, the functions have no such check, and the query returns the default names.
+   */
+  private static final String BEFORE_V37 =
       """
       SELECT class.oid, CASE WHEN count(names) = 0 AND outbox_parked_table(class.oid::regclass) IS NOT NULL THEN 'polling' ELSE 'unknown' END,
         coalesce(regexp_replace(min(names[1]), '_' || nullif(count(DISTINCT names), 1) || '_0$', ''), min(names[1]), 'outbox'),
         coalesce(regexp_replace(min(names[2]), '_' || nullif(count(DISTINCT names), 1) || '_0$', ''), min(names[2]), 'outbox'),
-        greatest(count(DISTINCT names), 1)::integer, false, false, false
+        greatest(count(DISTINCT names), 1)::integer, false
       FROM pg_class AS class JOIN pg_proc ON pronamespace = relnamespace AND proname::text IN (relname || '_write', relname || '_append')
       LEFT JOIN regexp_matches(prosrc, $$outbox_(?:slot_check|shard_obstacle)[(]'(?:[^']|'')*'::regclass, '([a-z0-9_]+)'::text, '([^']*)'::text$$, 'g') AS names ON true
-      WHERE NOT EXISTS (SELECT FROM outbox_registry) AND starts_with(prosrc, '-- Made by outbox_create')
+      WHERE starts_with(prosrc, '-- Made by outbox_create')
       GROUP BY class.oid
       HAVING bool_or(strpos(prosrc, format('coalesce(given.id, %I.outbox_uuidv7()', current_schema())) > 0)
       """;
@@ -74,17 +89,26 @@ public final class Registry {
   /**
    * Returns the registered outboxes.
    *
-   * <p>{@link Outbox#hadSlot} says whether writers have relied on a slot to deliver their events.
-   * The query infers that from several signs. One sign is that the housekeeping table {@code
-   * outbox_marks} has a row for the outbox. If the current role cannot read that table, the query
-   * ignores this sign. {@code hadSlot} can then be false although the outbox has had a slot.
+   * <p>One sign for {@link Outbox#hadSlot} is that the outbox has a baseline. If the current role
+   * cannot read the baselines, the query ignores this sign. {@code hadSlot} can then be false
+   * although the outbox has had a slot.
    */
   public static List<Outbox> all(PostgresDatabase database) throws SQLException {
-    boolean seesMarks = database.holds("SELECT has_table_privilege('outbox_marks', 'SELECT')");
+    String baselines = isConverted(database) ? "outbox_baselines" : "outbox_marks";
+    boolean mayRead = database.holds("SELECT has_table_privilege(?, 'SELECT')", baselines);
     return read(
         database,
         REGISTERED.formatted(
-            seesMarks ? "outbox_table IN (SELECT outbox_table FROM outbox_marks)" : "false"));
+            mayRead ? "outbox_table IN (SELECT outbox_table FROM " + baselines + ")" : "false"));
+  }
+
+  /**
+   * Whether the installation has V37 or a later version, in which every event keeps its row until
+   * Kafka has it. That migration drops the table {@code outbox_marks}.
+   */
+  public static boolean isConverted(PostgresDatabase database) throws SQLException {
+    return !database.holds(
+        "SELECT true FROM pg_class AS registry JOIN pg_class AS marks USING (relnamespace) WHERE registry.oid = to_regclass('outbox_registry') AND marks.relname = 'outbox_marks' AND marks.relkind = 'r'");
   }
 
   /** Returns the registered outbox with this table name. The name must include the schema. */
@@ -105,12 +129,12 @@ public final class Registry {
 
   /**
    * If the registry has been emptied, returns the outboxes that it listed, reconstructed from their
-   * write functions. Returns an empty list if the registry has rows.
+   * generated functions. Returns an empty list if the registry has rows.
    */
   public static List<Outbox> lost(PostgresDatabase database) throws SQLException {
     return database.holds("SELECT EXISTS (SELECT FROM outbox_registry)")
         ? List.of()
-        : read(database, GENERATED);
+        : read(database, isConverted(database) ? NAMED : BEFORE_V37);
   }
 
   private static List<Outbox> read(PostgresDatabase database, String source) throws SQLException {

@@ -31,15 +31,15 @@ public record Roles(String suffix) {
 
   /**
    * Finds the suffix of the installation's roles. The query takes it from the name of the role that
-   * owns the installation's table {@code outbox_marks}, or of a role that has privileges on that
+   * owns the installation's table {@code outbox_registry}, or of a role that has privileges on that
    * table. The privileges are checked too, because a dump that was restored without its owners
-   * still has its grants.
+   * still has its grants. Before V5, there is no registry, and {@code outbox_marks} takes its place.
    */
   private static final String SUFFIX =
       """
       SELECT parts[1] FROM pg_class, LATERAL (SELECT relowner UNION ALL SELECT grantee FROM aclexplode(relacl)) AS holder (role),
         regexp_match(pg_get_userbyid(role), '^outbox_(?:owner|housekeeper)(|_[a-z0-9_]+)$') AS parts
-      WHERE pg_class.oid = to_regclass('outbox_marks') AND to_regrole('outbox_relay' || parts[1]) IS NOT NULL
+      WHERE pg_class.oid = coalesce(to_regclass('outbox_registry'), to_regclass('outbox_marks')) AND to_regrole('outbox_relay' || parts[1]) IS NOT NULL
       ORDER BY role <> relowner
       """;
 
@@ -185,7 +185,7 @@ public record Roles(String suffix) {
    */
   public boolean haveLostOwnership(PostgresDatabase database) throws SQLException {
     return database.holds(
-        "SELECT pg_get_userbyid(relowner) <> ? FROM pg_class WHERE oid = to_regclass('outbox_marks')",
+        "SELECT pg_get_userbyid(relowner) <> ? FROM pg_class WHERE oid = coalesce(to_regclass('outbox_registry'), to_regclass('outbox_marks'))",
         name("owner"));
   }
 

@@ -67,8 +67,8 @@ public final class ServerRisks {
               "slot-idle-timeout",
               database.url().database(),
               "idle_replication_slot_timeout is " + timeout,
-              "If the connector is down for that long, PostgreSQL invalidates the slot, and recovery restores only the transient events that have a safety copy",
-              "set idle_replication_slot_timeout to 0, or write RETAINED events"));
+              "If the connector is down for that long, PostgreSQL invalidates the slot. The connector then creates a new one, and sends the waiting events in the order of their inserts",
+              "set idle_replication_slot_timeout to 0"));
     }
     return risks;
   }

@@ -1,6 +1,5 @@
 package org.outboxconnect.operations.internal.spill;
 
-import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,9 +17,11 @@ import org.outboxconnect.operations.internal.cli.Output;
 import org.outboxconnect.operations.internal.cli.Plan;
 import org.outboxconnect.operations.internal.cli.Subcommand;
 import org.outboxconnect.operations.internal.cli.Times;
+import org.outboxconnect.operations.internal.install.ServerCheck;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.OutboxOption;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
+import org.outboxconnect.operations.internal.server.Registry;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -29,20 +30,14 @@ import picocli.CommandLine.Option;
 @Command(
     name = "spill",
     description = {
-      "Move the events of a stalled replication slot into a table, and release its WAL.",
-      "Writers continue. The connector sends those events first when it returns. While a standby"
-          + " is down, it stores safety copies instead. It is safe to"
-          + " interrupt and to repeat. It needs REPLICATION and the outbox's relay role."
+      "Drop a stalled replication slot, and so release its WAL.",
+      "Writers continue, and no event is lost. When Kafka is back, the connector sends the waiting"
+          + " events from the table, in the order of their inserts, and creates a new slot. It is"
+          + " safe to interrupt and to repeat. It needs REPLICATION and the outbox's relay role."
     })
 public final class SpillCommand extends Subcommand {
 
-  private static final String MAY_SPILL =
-      "SELECT has_function_privilege('outbox_cdc_spill_state(text, boolean)', 'EXECUTE')";
-
-  private static final String STOPPED = "stopped";
-
-  private record Result(
-      String slot, String outcome, long events, long releasedBytes, long retainedBytes) {}
+  private record Result(String slot, String outcome, long releasedBytes, long retainedBytes) {}
 
   @Option(
       names = "--above",
@@ -56,7 +51,7 @@ public final class SpillCommand extends Subcommand {
       names = "--wait",
       paramLabel = "DURATION",
       description =
-          "How long a slot in use has to stand still before it is taken from its connector. It must"
+          "How long a slot in use has to stand still before it is dropped. It must"
               + " exceed the worker's offset.flush.interval.ms. Default: 75s.")
   private String wait = "75s";
 
@@ -81,15 +76,7 @@ public final class SpillCommand extends Subcommand {
     if (publications.isEmpty()) {
       plan.note("No selected outbox uses a replication slot.");
     } else {
-      requirePrivileges(context);
-      long threshold = threshold(database);
-      List<StalledSlot> slots = new ArrayList<>();
-      for (Map.Entry<String, String> names : publications.entrySet()) {
-        slots.add(new StalledSlot(database, names.getKey(), names.getValue(), !change.isDryRun()));
-      }
-      for (StalledSlot slot : slots) {
-        plan(plan, slot, threshold, patience);
-      }
+      planSlots(plan, publications, patience);
     }
     if (!plan.isEmpty() || exitCode == ExitCode.OK) {
       change.apply(plan);
@@ -104,20 +91,23 @@ public final class SpillCommand extends Subcommand {
 
   private static void requirePrivileges(Context context) throws SQLException {
     PostgresDatabase database = context.database();
-    if (!database.holds(MAY_SPILL)) {
+    if (!database.holds(
+        "SELECT has_function_privilege('outbox_spill_obstacle(text)', 'EXECUTE') AND coalesce(has_function_privilege(to_regprocedure('outbox_note_spill_check(text)'), 'EXECUTE'), true)")) {
       throw CommandException.refused(
-          "Role [%s] may not store spilled events".formatted(database.url().user()),
+          "Role [%s] may not spill".formatted(database.url().user()),
           "use the connector's login, or one with REPLICATION, %s and pg_signal_backend"
               .formatted(context.role("relay")));
     } else if (!database.isUnpooled()) {
       throw CommandException.refused(
-          "--url names a connection pooler, which cannot carry a replication connection",
+          "--url names a connection pooler, which cannot keep this command's lock",
           "name the server itself, as the connector does");
     }
+    // Refuse at every run, and not only during an outage.
+    ServerCheck.requireReplication(database, "drop a slot", "use the connector's login");
   }
 
   /**
-   * Returns the bytes of retained WAL above which a slot is spilled. The result is negative if
+   * Returns the bytes of retained WAL above which a slot is dropped. The result is negative if
    * {@code --above} is not given, so that every slot exceeds it.
    */
   private long threshold(PostgresDatabase database) throws SQLException {
@@ -134,119 +124,114 @@ public final class SpillCommand extends Subcommand {
     return limit < 0 ? Thresholds.DEFAULTS.retainedWarningBytes() : limit / 4;
   }
 
-  private void plan(Plan plan, StalledSlot slot, long threshold, Duration patience)
+  private void planSlots(Plan plan, Map<String, String> publications, Duration patience)
       throws SQLException {
-    Context context = plan.context();
+    PostgresDatabase database = plan.context().database();
+    requirePrivileges(plan.context());
+    long threshold = threshold(database);
+    List<StalledSlot> candidates = new ArrayList<>();
+    for (Map.Entry<String, String> names : publications.entrySet()) {
+      StalledSlot slot = new StalledSlot(database, names.getKey(), names.getValue());
+      if (!change.isDryRun() && Registry.isConverted(database)) {
+        slot.noteCheck();
+      }
+      if (isCandidate(plan, slot, threshold)) {
+        candidates.add(slot);
+      }
+    }
+    List<String> dropped = candidates.stream().map(slot -> slot.name).toList();
+    for (StalledSlot slot : candidates) {
+      List<String> holders = WalHolders.of(database, slot.name, dropped);
+      if (holders.isEmpty()) {
+        planDrop(plan, slot, threshold, patience);
+      } else {
+        refuse(
+            plan.context(),
+            slot,
+            slot.users.refusal(
+                "that would free no WAL. The same WAL is kept by " + String.join(", ", holders),
+                "release that first, and repeat this command"));
+      }
+    }
+  }
+
+  /** Whether the slot exceeds the threshold and may be dropped. Otherwise, reports why it stays. */
+  private boolean isCandidate(Plan plan, StalledSlot slot, long threshold) throws SQLException {
     long retained = slot.retained();
-    String obstacle = slot.obstacle();
-    if (obstacle != null
-        && isAuto()
-        && retained <= threshold
-        && !StalledSlot.isLost(context.database(), slot.name)) {
-      // The slot cannot be spilled, but its retained WAL has not exceeded the threshold. Print a
-      // warning instead of failing, because the Helm chart schedules this command for every
-      // connector, even for a connector whose slot can never be spilled.
-      context.output().warning(StalledSlot.refusal(slot.name, obstacle).toLine());
-      results.add(new Result(slot.name, "refused", 0, 0, retained));
-    } else if (obstacle != null) {
-      refuse(context, slot, StalledSlot.refusal(slot.name, obstacle));
+    CommandException refusal = slot.refusal();
+    if (refusal != null && isAuto() && retained <= threshold) {
+      // Print a warning instead of failing, because the Helm chart schedules this command for every
+      // connector, even for a connector whose slot can never be dropped.
+      plan.context().output().warning(refusal.toLine());
+      results.add(new Result(slot.name, "refused", 0, retained));
+    } else if (refusal != null) {
+      refuse(plan.context(), slot, refusal);
+    } else if (slot.isLost()) {
+      plan.note("Slot %s is missing or invalidated, so it retains no WAL.".formatted(slot.name));
+      results.add(new Result(slot.name, "no_slot", 0, 0));
     } else if (retained <= threshold) {
       plan.note(
           "Slot %s retains %s of WAL, which is not above %s."
               .formatted(slot.name, slot.size(retained), slot.size(threshold)));
-      results.add(new Result(slot.name, "below_threshold", 0, 0, retained));
+      results.add(new Result(slot.name, "below_threshold", 0, retained));
     } else {
-      plan.step(
-          "Move the events of slot %s, which retains %s of WAL, to outbox_held, unless its connector is catching up"
-              .formatted(slot.name, slot.size(retained)),
-          () -> {
-            try {
-              spill(context, slot, threshold, patience);
-            } catch (CommandException | SQLException failure) {
-              // Report the failure and continue, because the other slots still need their spill.
-              refuse(context, slot, Failures.explain(failure, context));
-            } catch (IOException failure) {
-              refuse(context, slot, noTemporaryFile(slot, failure));
-            }
-          });
+      return true;
     }
+    return false;
   }
 
-  private static CommandException noTemporaryFile(StalledSlot slot, IOException failure) {
-    return CommandException.refused(
-        "Cannot buffer the events of slot [%s] in [%s]: %s. They are still in the slot"
-            .formatted(slot.name, System.getProperty("java.io.tmpdir"), failure),
-        "make that folder writable, with room for twice the events of the largest transaction");
+  private void planDrop(Plan plan, StalledSlot slot, long threshold, Duration patience)
+      throws SQLException {
+    Context context = plan.context();
+    plan.step(
+        "Drop slot %s, which retains %s of WAL, unless its connector is catching up"
+            .formatted(slot.name, slot.size(slot.lastRetained())),
+        () -> {
+          try {
+            spill(context.output(), slot, threshold, patience);
+          } catch (CommandException | SQLException failure) {
+            // Report the failure and continue, because the other slots still need their spill.
+            refuse(context, slot, Failures.explain(failure, context));
+          }
+        });
   }
 
   private void refuse(Context context, StalledSlot slot, CommandException refusal) {
     context.output().error(refusal.toLine());
-    results.add(new Result(slot.name, "refused", 0, 0, slot.lastRetained()));
+    results.add(new Result(slot.name, "refused", 0, slot.lastRetained()));
     exitCode = refusal.exitCode();
   }
 
-  private void spill(Context context, StalledSlot slot, long threshold, Duration patience)
-      throws SQLException, IOException, InterruptedException {
+  private void spill(Output output, StalledSlot slot, long threshold, Duration patience)
+      throws SQLException, InterruptedException {
     if (!slot.lock()) {
-      context.output().message("Another spill is working on slot %s.".formatted(slot.name));
-      results.add(new Result(slot.name, "busy", 0, 0, slot.retained()));
+      output.message("Another spill is working on slot %s.".formatted(slot.name));
+      results.add(new Result(slot.name, "busy", 0, slot.retained()));
       return;
     }
-    try (Rescue rescue = new Rescue(context, slot)) {
-      String[] open = WalHolders.openTransactions(context.database());
-      try {
-        rescue.requireStandbys();
-        if (slot.isCatchingUp(patience, threshold, context.output()::message)) {
-          context
-              .output()
-              .message("Slot %s is left alone: its connector is catching up.".formatted(slot.name));
-          results.add(new Result(slot.name, "catching_up", 0, 0, slot.retained()));
-        } else {
-          move(context.output(), slot, rescue);
-        }
-      } catch (Replication.StandbyDown down) {
-        copy(context.output(), slot, rescue, down);
+    try {
+      if (slot.isCatchingUp(patience, threshold, output::message)) {
+        output.message("Slot %s is left alone: its connector is catching up.".formatted(slot.name));
+        results.add(new Result(slot.name, "catching_up", 0, slot.retained()));
+      } else {
+        drop(output, slot);
       }
-      WalHolders.of(context.database(), slot.name, open).forEach(context.output()::message);
     } finally {
       slot.unlock();
     }
   }
 
-  private void move(Output output, StalledSlot slot, Rescue rescue)
-      throws SQLException, IOException, InterruptedException {
-    long before = slot.retained();
-    boolean isComplete = rescue.move();
-    long released = before - slot.retained();
-    output.message(
-        (released >= 0
-                ? "Moved %d event(s) of slot %s and released %s of WAL, which the next checkpoint removes."
-                : "Moved %d event(s) of slot %s, which now retains %s more WAL.")
-            .formatted(rescue.tally.moved, slot.name, slot.size(Math.abs(released))));
-    report(output, slot, isComplete ? "spilled" : STOPPED, rescue.tally.moved, released);
-  }
-
-  private void copy(Output output, StalledSlot slot, Rescue rescue, Replication.StandbyDown cause)
-      throws SQLException, IOException, InterruptedException {
-    boolean isComplete = rescue.copy(cause);
-    output.warning(
-        "Slot %s keeps its WAL, because %s. Stored safety copies of %d event(s) that were only in the slot. [Hint: start that standby, or remove it from the server's settings; if the slot exceeds max_slot_wal_keep_size first, the steps in docs/operations/slot-recovery.md restore the copies]"
-            .formatted(slot.name, cause.getMessage(), rescue.tally.copied));
-    report(
-        output, slot, isComplete ? "copied" : STOPPED, rescue.tally.moved + rescue.tally.copied, 0);
-  }
-
-  private void report(Output output, StalledSlot slot, String outcome, long events, long released)
-      throws SQLException {
-    results.add(new Result(slot.name, outcome, events, Math.max(0, released), slot.retained()));
-    if (outcome.equals(STOPPED)) {
-      CommandException refusal =
-          CommandException.refused(
-              "Stopped before the end of slot [%s], because storing its remaining events would take it over max_slot_wal_keep_size. They are still in the slot"
-                  .formatted(slot.name),
-              "raise that limit, which needs only a reload, and run this command again");
-      output.error(refusal.toLine());
-      exitCode = refusal.exitCode();
+  private void drop(Output output, StalledSlot slot) throws SQLException, InterruptedException {
+    // Check again, because the confirmation and the wait for the connector can take minutes.
+    CommandException refusal = slot.refusal();
+    if (refusal != null) {
+      throw refusal;
     }
+    long released = slot.retained();
+    slot.drop();
+    output.message(
+        "Dropped slot %s and released %s of WAL, which the next checkpoint removes. Its events wait in the table."
+            .formatted(slot.name, slot.size(released)));
+    results.add(new Result(slot.name, "dropped", released, 0));
   }
 }

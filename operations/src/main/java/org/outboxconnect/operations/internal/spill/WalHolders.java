@@ -4,59 +4,43 @@ import java.sql.SQLException;
 import java.util.List;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
-/**
- * Explains to the user why PostgreSQL still keeps WAL on the disk after a spill, for example
- * because of an open transaction or another slot. In a <i>spill</i>, {@code outboxctl spill} moves
- * the events of a stalled slot into a table, so that PostgreSQL can release the WAL.
- */
+/** Finds what would keep a slot's WAL on the disk even if the slot were dropped. */
 final class WalHolders {
 
+  /**
+   * Another slot counts if it retains this slot's oldest WAL segment too. However, the slots of
+   * several outboxes stall together when Kafka is down, and their spills must not wait for each
+   * other forever. A slot that may belong to another outbox therefore counts only if it is older,
+   * so that the oldest one is dropped first.
+   */
   private static final String HOLDERS =
       """
       WITH own AS (
-        SELECT *, confirmed_flush_lsn - restart_lsn AS behind, pg_size_bytes(current_setting('wal_segment_size')) AS segment
-        FROM pg_replication_slots WHERE slot_name = ?::name),
-      oldest AS (
-        SELECT name, age(xid) FROM (
-          SELECT format('transaction %s of process %s', backend_xid, pid) || coalesce(', open since ' || date_trunc('second', xact_start), ''), backend_xid
-          FROM pg_stat_activity
-          UNION ALL SELECT format('prepared transaction %L', gid), transaction FROM pg_prepared_xacts) AS open (name, xid)
-        WHERE xid::text = ANY (?::text[]) ORDER BY 2 DESC LIMIT 1)
-      SELECT format('Slot %s still retains %s for decoding. ', slot_name, pg_size_pretty(behind)) || coalesce(
-        (SELECT format('It keeps all WAL since the start of %s.', name) FROM oldest),
-        'A later run releases that, after the server has written its next running-transactions record, about every 15 seconds.')
-      FROM own WHERE behind > segment
+        SELECT slot_name, database, restart_lsn, pg_size_bytes(current_setting('wal_segment_size')) AS segment
+        FROM pg_replication_slots WHERE slot_name = ?::name AND restart_lsn IS NOT NULL)
+      SELECT format('%s slot %s', other.slot_type, other.slot_name) FROM own, pg_replication_slots AS other
+      WHERE other.slot_name <> ALL (?::name[]) AND div(other.restart_lsn - '0/0', segment) <= div(own.restart_lsn - '0/0', segment)
+        AND ((other.restart_lsn, other.slot_name) < (own.restart_lsn, own.slot_name) OR other.plugin IS DISTINCT FROM 'pgoutput'
+          OR other.database = own.database AND other.slot_name::text NOT IN (SELECT slot_name FROM outbox_shards)
+            AND (SELECT count(*) = 1 FROM pg_tables WHERE tablename = 'outbox_registry'))
       UNION ALL
-      SELECT format('%s slot %s retains %s.', initcap(other.slot_type), other.slot_name, pg_size_pretty(pg_current_wal_lsn() - other.restart_lsn))
-      FROM own, pg_replication_slots AS other WHERE own.restart_lsn - other.restart_lsn > segment
+      SELECT format('WAL archiving, which fails at %s', last_failed_wal) FROM own, pg_stat_archiver
+      WHERE last_failed_time > coalesce(last_archived_time, '-infinity') AND current_setting('archive_mode') <> 'off'
+        AND last_failed_wal COLLATE "C" <= pg_walfile_name(restart_lsn + 1)
       UNION ALL
-      SELECT format('WAL archiving has been failing at %s, so all WAL from there on is kept.', last_failed_wal)
-      FROM pg_stat_archiver WHERE last_failed_time > coalesce(last_archived_time, '-infinity') AND current_setting('archive_mode') <> 'off'
-      UNION ALL
-      SELECT format('wal_keep_size keeps %s.', size) FROM current_setting('wal_keep_size') AS size WHERE size <> '0'
+      SELECT format('wal_keep_size = %s', size) FROM own, current_setting('wal_keep_size') AS size
+      WHERE pg_size_bytes(size) > pg_current_wal_lsn() - restart_lsn
       """;
 
   private WalHolders() {}
 
   /**
-   * Returns the IDs of the open transactions that have written something, including prepared
-   * transactions.
-   */
-  static String[] openTransactions(PostgresDatabase database) throws SQLException {
-    return database
-        .query(
-            "SELECT backend_xid FROM pg_stat_activity WHERE backend_xid IS NOT NULL UNION ALL SELECT transaction FROM pg_prepared_xacts",
-            row -> row.getString(1))
-        .toArray(String[]::new);
-  }
-
-  /**
-   * Returns one sentence for each thing that still keeps WAL on the disk.
+   * Describes each slot or setting that retains the same WAL as the given slot.
    *
-   * @param openBefore the transactions that were open before the spill
+   * @param dropped the slots that this run intends to drop, including the given one
    */
-  static List<String> of(PostgresDatabase database, String slot, String[] openBefore)
+  static List<String> of(PostgresDatabase database, String slot, List<String> dropped)
       throws SQLException {
-    return database.query(HOLDERS, row -> row.getString(1), slot, openBefore);
+    return database.query(HOLDERS, row -> row.getString(1), slot, dropped.toArray(String[]::new));
   }
 }

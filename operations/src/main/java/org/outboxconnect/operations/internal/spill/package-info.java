@@ -1,4 +1,4 @@
-/** Moves the events of a stalled slot into the table of held events. */
+/** The commands that drop a replication slot: {@code spill} and {@code drop-slot}. */
 @NullMarked
 package org.outboxconnect.operations.internal.spill;
 

@@ -1,0 +1,92 @@
+package org.outboxconnect.operations.internal.server;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.TerminalText;
+import org.outboxconnect.operations.internal.cli.CommandException;
+import org.outboxconnect.schema.SchemaMigrator;
+import org.outboxconnect.schema.SchemaScripts;
+
+/**
+ * Finds out who relies on a slot besides the selected outbox. Installations in several schemas can
+ * share a slot, and its publication can contain an outbox table of the user's own.
+ */
+public record SlotUsers(PostgresDatabase database, String slot, String publication) {
+
+  /** Lists the schemas whose heartbeat table is in the publication, and the current schema. */
+  private static final String HOMES =
+      """
+      SELECT nspname FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
+      WHERE pg_class.oid = to_regclass('outbox_registry') OR relname = 'outbox_heartbeat' AND pg_class.oid IN (
+        SELECT prrelid FROM pg_publication_rel JOIN pg_publication ON pg_publication.oid = prpubid WHERE pubname = ?)
+      GROUP BY 1 ORDER BY 1
+      """;
+
+  /**
+   * Finds a published table that has the columns of an event, and is neither one of our outboxes
+   * nor forwarded to one. The query resembles {@code outbox_unadopted_tables}, which the relay role
+   * may not call.
+   */
+  private static final String OWN_TABLE =
+      """
+      SELECT prrelid::regclass::text FROM pg_publication JOIN pg_publication_rel ON prpubid = pg_publication.oid
+      JOIN pg_attribute ON attrelid = prrelid AND replace(lower(attname), '_', '') IN ('aggregateid', 'payload')
+      WHERE pubname = ?
+        AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = prrelid AND attname = 'position' AND attidentity <> '')
+        AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = prrelid AND tgname = 'outbox_forward')
+      GROUP BY prrelid HAVING count(*) = 2
+      """;
+
+  private static final String ONLY_IN_SLOT =
+      """
+      SELECT count(*) FROM outbox_read_slot(?::text, ?::text, pg_current_wal_flush_lsn(), current_user, ARRAY[?::regclass::oid])
+      WHERE table_oid IS NOT NULL AND column_texts ->> 'transient' IS DISTINCT FROM 't'
+        AND NOT EXISTS (SELECT FROM %s WHERE id = (column_texts ->> 'id')::uuid)
+      """;
+
+  /** Returns the schemas of the installations that use the slot. */
+  public List<String> homes() throws SQLException {
+    return database.query(HOMES, row -> row.getString(1), publication);
+  }
+
+  /**
+   * Returns the error for a slot that has the only copy of its events, or null if every event in
+   * the slot should also have a row. The caller still has to check for direct writers, which are
+   * roles that can insert and delete rows by themselves.
+   */
+  public @Nullable CommandException refusal() throws SQLException {
+    Map<String, Integer> versions =
+        SchemaMigrator.versions(database.connection(), SchemaScripts.OUTBOX);
+    for (String home : homes()) {
+      if (versions.getOrDefault(home, 0) < Registry.CONVERTED_VERSION) {
+        return refusal(
+            "the outbox in schema %s is older than V%d, and has events only in the slot"
+                .formatted(home, Registry.CONVERTED_VERSION),
+            "run `outboxctl install --schema %s`".formatted(TerminalText.shellWord(home)));
+      }
+    }
+    String table = database.text(OWN_TABLE, publication);
+    return table == null
+        ? null
+        : refusal(
+            "it carries %s, whose events can exist only in the slot, as in the one-table setup"
+                .formatted(table),
+            "get its connector running, or move that table to the full installation with `outboxctl install --adopt TABLE`");
+  }
+
+  /**
+   * Counts the events in the slot whose writers have deleted the row by themselves. The slot must
+   * be idle.
+   */
+  public long onlyInSlot(String table) throws SQLException {
+    return database.number(ONLY_IN_SLOT.formatted(table), slot, publication, table);
+  }
+
+  /** Returns the error that says why the slot stays. */
+  public CommandException refusal(String reason, String hint) {
+    return CommandException.refused(
+        "Slot [%s] was not dropped, because %s".formatted(slot, reason), hint);
+  }
+}
