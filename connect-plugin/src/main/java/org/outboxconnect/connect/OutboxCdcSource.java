@@ -23,13 +23,23 @@ public final class OutboxCdcSource extends SlotConnector {
       value that would drop or alter events. It also rejects `errors.tolerance=all`, \
       `producer.override.acks` other than `all`, Debezium's column filters and masks, and a chain \
       that routes no event. `guardrail.*`, `heartbeat.action.query`, `errors.max.retries` and \
-      `message.prefix.exclude.list` have no effect.
+      `message.prefix.*` have no effect, because the connector relays no logical decoding messages.
 
       **Tables.** The publication decides what is relayed. An outbox that joins it needs no \
       connector change. Changes of tables that lack the event columns are ignored.
 
+      **Rows.** An event's row stays pending until Kafka has acknowledged the event. The connector \
+      then deletes a transient row, and marks any other row as published. Only the slot that is \
+      registered for an outbox does that. A second slot on the same table merely streams.
+
+      **Reading from the table.** The connector reads from the table whatever the slot cannot \
+      supply, before any newer change. Those events have the order of the polling relay, and can \
+      arrive twice, also under exactly-once. Once Kafka acknowledges, the connector recreates a \
+      slot that is missing, invalidated or undecodable, unless `outboxctl drop-slot` has dropped \
+      it. It does not repair a publication, but keeps delivering from the table until you do.
+
       **Checks.** Validation, every connection and every heartbeat check the server, role, slot and \
-      publication. The connector never creates a slot. If a check keeps failing for two heartbeat \
+      publication. If a problem prevents all delivery for two heartbeat \
       intervals, the task fails with the cause and the remedy. Once the checks pass again, the \
       connector restarts the task. A lost connection is retried indefinitely, also [one that is dropped silently](connections.md#silently-dropped-connections). While [a lock](../guides/database-review.md#locks-that-stop-delivery) prevents the check, events continue, but the slot is not confirmed. While the \
       connector's own password is outdated, it restarts a task whose offset has not changed for 30 \
@@ -43,23 +53,10 @@ public final class OutboxCdcSource extends SlotConnector {
       If that check exceeds a limit of the server, such as `temp_file_limit`, the connector logs a \
       warning and sends the slot's earlier transactions again, also under exactly-once.
 
-      **Probes.** Heartbeats pass through another table, so they do not show that an outbox is \
-      being decoded. If an outbox has had inserts that did not arrive, or has rows waiting to be \
-      marked, the connector inserts and deletes a probe row, which it never publishes. If a later \
-      heartbeat arrives without it, the connector records a possible gap and reconnects. See \
-      [probes](../reference/delivery.md#probes).
-
-      **Fallback rows** are published before any newer change and then deleted. They can arrive \
-      twice, also under exactly-once. Rows from `outbox_append` are never resent or deleted.
-
       **Held events.** With `on.violation=park` on the guard, the connector stores an event that \
       it cannot send in PostgreSQL, with the later events of its aggregate, and continues with all \
       others. See [undeliverable events](../operations/undeliverable-events.md#parked-events). \
       Released events can arrive twice, also under exactly-once.
-
-      **Logical decoding messages.** If the chain contains [`OutboxMessage`](OutboxMessage.md), \
-      `outbox_emit` writes messages. Otherwise it writes transient rows, and the connector ignores \
-      messages except for a day after such a change, while writers may still commit some.
 
       **Fast path.** The task waits on the socket instead of sleeping, hands a batch to Connect as \
       soon as the socket is empty, and samples Debezium's lag metrics every 100 ms, for which it \
@@ -75,13 +72,13 @@ public final class OutboxCdcSource extends SlotConnector {
       reader. See [when to choose it](../guides/connectors.md#the-direct-reader).
 
       **Status.** Each heartbeat tells [`outbox_status`](sql.md#outbox_status) how far Kafka has \
-      acknowledged the stream, so `relay_delay` does not depend on the worker's offset flush, \
+      acknowledged the events, so `relay_delay` does not depend on the worker's offset flush, \
       except with `transaction.boundary=interval`. The task also reports \
       [publish errors and quarantined events](sql.md#publish-errors).
 
       Metrics, in the worker's group `plugins` with the tags `connector` and `task`: \
-      `sessions-opened-total`, `fallback-rows-total`, `events-held-total`, \
-      `events-released-total`, `events-unspilled-total`, `events-parked-total` and `possible-gaps-total`.
+      `sessions-opened-total`, `events-held-total`, \
+      `events-released-total`, `events-parked-total` and `possible-gaps-total`.
       """;
 
   /** Called by Connect. */

@@ -110,6 +110,11 @@ public final class CdcValidation {
       }
       DatabaseCheck check = DatabaseCheck.of(database, config);
       List<Problem> problems = new ArrayList<>(check.problems);
+      // The connector creates its slot by itself, but cannot repair a publication.
+      check
+          .streamFault()
+          .filter(fault -> !fault.key().equals(CdcConfig.SLOT))
+          .ifPresent(problems::add);
       problems.addAll(OwnedSettings.filterProblems(config.given(), check.outboxes));
       if (problems.isEmpty()) {
         problems.addAll(check.harmfulChanges(database, config));

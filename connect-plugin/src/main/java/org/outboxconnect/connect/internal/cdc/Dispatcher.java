@@ -42,7 +42,7 @@ final class Dispatcher {
     this.holding =
         parking == null
             ? null
-            : new Holding(store, config, session, parking, progress.flags, services.ticker());
+            : new Holding(store, config, session, parking, services.ticker());
     this.settler =
         new Settler(
             store.openSettling(),
@@ -69,12 +69,10 @@ final class Dispatcher {
   }
 
   /** Notes that the records of the last call of {@link #next} have been queued for sending. */
-  void sent(List<SourceRecord> records, Receipt receipt, Records source) {
+  void sent(List<SourceRecord> records, Receipt receipt) {
     services.progress().unsettled.sent(records, receipt);
-    if (holding == null) {
-      source.sent(receipt);
-    } else {
-      holding.sent(receipt, source);
+    if (holding != null) {
+      holding.sent(receipt);
     }
   }
 

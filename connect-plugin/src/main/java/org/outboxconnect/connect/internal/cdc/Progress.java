@@ -5,8 +5,6 @@ import java.util.concurrent.atomic.LongAdder;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.hold.Parking;
 import org.outboxconnect.connect.internal.cdc.pending.UnsettledRows;
-import org.outboxconnect.connect.internal.cdc.read.SentFlags;
-import org.outboxconnect.connect.internal.cdc.slot.Slot;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
 import org.outboxconnect.smt.internal.plugin.PluginCounters;
 import org.slf4j.Logger;
@@ -21,25 +19,17 @@ final class Progress {
 
   private static final Logger LOG = LoggerFactory.getLogger(Progress.class);
 
-  final SentFlags flags = new SentFlags();
-
   final UnsettledRows unsettled = new UnsettledRows();
-
-  final Slot.SpillWait spillWait = new Slot.SpillWait();
 
   final PluginCounters counters = new PluginCounters();
   final LongAdder sessions =
       counters.counter("sessions-opened-total", "Times that streaming started or reconnected");
-  final LongAdder fallbackRows =
-      counters.counter("fallback-rows-total", "Fallback rows that were published and deleted");
   final Parking.Counters parking =
       new Parking.Counters(
           counters.counter(
               "events-held-total", "Events that were stored because they could not be sent"),
           counters.counter("events-released-total", "Held events that were published and deleted"),
           counters.counter("events-parked-total", "Times that a held event was parked"));
-  final LongAdder unspilled =
-      counters.counter("events-unspilled-total", "Spilled events that were read and deleted");
   final LongAdder gapCount =
       counters.counter("possible-gaps-total", "Possible gaps that the task has found");
 
@@ -56,7 +46,7 @@ final class Progress {
   /**
    * Logs the warnings and possible gaps that a database check has found, except those that the
    * previous check had found too. A <i>possible gap</i> is a sign that some events may never reach
-   * Kafka, for example because the slot was lost.
+   * Kafka, for example because a restore has undone their commits.
    */
   synchronized void report(Findings findings) {
     for (String warning : findings.warnings()) {

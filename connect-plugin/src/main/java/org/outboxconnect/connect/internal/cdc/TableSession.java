@@ -1,10 +1,9 @@
 package org.outboxconnect.connect.internal.cdc;
 
+import static java.util.Objects.requireNonNull;
+
 import java.sql.SQLException;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.source.SourceRecord;
@@ -16,6 +15,7 @@ import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.hold.Culprit;
 import org.outboxconnect.connect.internal.cdc.pending.TableOnly;
 import org.outboxconnect.connect.internal.cdc.read.Records;
+import org.outboxconnect.connect.internal.cdc.slot.Heartbeats;
 import org.outboxconnect.connect.internal.cdc.store.Baseline;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
@@ -27,10 +27,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Relays the outboxes from their tables while the slot or the publication is broken. It creates the
- * slot again, and ends as soon as the slot can be streamed.
+ * slot again, unless an operator has dropped it for good, and ends as soon as the slot can be
+ * streamed.
  *
  * <p>The slot is created only after Kafka has acknowledged a heartbeat that follows the backlog. A
  * slot that was created earlier would retain WAL, and could be invalidated again.
+ *
+ * <p>While Kafka is stalled, Connect does not poll the task, so the server ends the idle connection.
+ * The next poll then fails, and a new session continues with the rows that are still waiting.
  */
 final class TableSession implements SlotSession {
 
@@ -40,50 +44,40 @@ final class TableSession implements SlotSession {
   private final CdcStore store;
   private final List<Baseline> baselines;
   private final Findings findings;
+  private final Heartbeats heartbeats;
   private final Records rows;
   private final Dispatcher dispatcher;
   private final BackgroundJob checks;
   private final BackgroundJob repairs;
   private @Nullable Receipt heartbeat;
   private volatile String reported = "";
-  private long nextCheckNanos;
 
   /**
    * @param store a new connection to the database, which the session closes
-   * @param baselines the infinite baselines of the slot's outboxes
+   * @param findings the result of a check that has found a fault of the stream
    */
-  TableSession(TaskServices services, CdcStore store, List<Baseline> baselines)
-      throws SQLException {
+  TableSession(TaskServices services, CdcStore store, Findings findings) throws SQLException {
     CdcConfig config = services.config();
     this.services = services;
     this.store = store;
-    this.baselines = baselines;
-    this.findings = findingsOf(baselines);
+    this.baselines = store.pendingRows().baselines(false);
+    if (baselines.isEmpty()) {
+      throw new Problem.Blocked(requireNonNull(findings.streamFault()));
+    }
+    this.findings = findings;
+    this.heartbeats = new Heartbeats(config.heartbeatInterval(), services.ticker());
     this.rows =
         new TableOnly(baselines, store, services.progress().unsettled, config, services.ticker());
     this.dispatcher = new Dispatcher(services, store, UUID.randomUUID().toString());
     this.checks = new BackgroundJob(services.threads().apply("outbox-heartbeat-" + config.slot()));
     this.repairs = new BackgroundJob(services.threads().apply("outbox-repair-" + config.slot()));
-    this.nextCheckNanos = services.ticker().nanos();
-  }
-
-  private static Findings findingsOf(List<Baseline> baselines) {
-    Map<String, String> installations = new LinkedHashMap<>();
-    baselines.forEach(
-        each -> installations.put(each.outbox().plainName(), each.outbox().installation()));
-    return new Findings(
-        installations,
-        new LinkedHashSet<>(installations.values()),
-        List.of(),
-        List.of(),
-        List.of());
   }
 
   /** Reports undone commits, because this session's records replace the offset that shows them. */
   @Override
   public void start() throws SQLException {
     Position stored = services.storedOffset().get();
-    if (stored.isFrom(services.config()) && stored.commitLsn() > store.slot().endOfWal()) {
+    if (stored.isFrom(services.config()) && stored.commitLsn() > store.slot().endOfWal() && !store.slot().precedesDrop(stored)) {
       store
           .slot()
           .reportGap(
@@ -100,16 +94,18 @@ final class TableSession implements SlotSession {
       heartbeat = null;
       repairs.request(this::repair);
     }
-    if (services.ticker().nanos() - nextCheckNanos >= 0) {
-      nextCheckNanos = services.ticker().nanos() + services.config().heartbeatInterval().toNanos();
-      checks.request(this::check);
+    if (heartbeats.isDue()) {
+      long acknowledgedMicros = heartbeats.begin();
+      checks.request(() -> writeHeartbeat(acknowledgedMicros));
     }
     return dispatcher.next(rows, findings);
   }
 
   private void repair() throws SQLException {
     try {
-      store.pendingRows().repairSlot();
+      if (!store.pendingRows().repairSlot()) {
+        return;
+      }
     } catch (SQLException e) {
       LOG.warn(
           "Cannot create slot [{}], so its events are still read from the table: {}",
@@ -117,25 +113,30 @@ final class TableSession implements SlotSession {
           Problem.of(e, services.config()).cause());
       return;
     }
-    check();
+    throw new RetriableException("The slot has been created");
+  }
+
+  private void writeHeartbeat(long acknowledgedMicros) throws SQLException {
+    if (!services.gate().tracksOutcomes()) {
+      heartbeats.stored(services.storedOffset().get());
+    }
+    var unused =
+        store.runUnlessLocked(
+            () -> {
+              check();
+              store.writeHeartbeat(findings, acknowledgedMicros);
+            });
   }
 
   /** Throws, and so ends the session, if the slot can be streamed or the outboxes have changed. */
   private void check() throws SQLException {
-    var unused =
-        store.runUnlessLocked(
-            () -> {
-              try {
-                store.register();
-              } catch (Problem.Blocked blocked) {
-                if (blocked.concernsStream()
-                    && store.pendingRows().baselines(false).equals(baselines)) {
-                  report(String.valueOf(blocked.getMessage()));
-                  return;
-                }
-              }
-              throw new RetriableException("The slot or its outboxes have changed");
-            });
+    Findings checked = store.register();
+    Problem fault = checked.streamFault();
+    if (fault == null || !store.pendingRows().baselines(false).equals(baselines)) {
+      throw new RetriableException("The slot or its outboxes have changed");
+    }
+    report(fault.text());
+    services.progress().report(checked);
   }
 
   private void report(String problem) {
@@ -153,7 +154,10 @@ final class TableSession implements SlotSession {
     if (heartbeat == null && records.stream().anyMatch(ChangeEvents::isHeartbeat)) {
       heartbeat = receipt;
     }
-    dispatcher.sent(records, receipt, rows);
+    if (services.gate().tracksOutcomes()) {
+      heartbeats.sent(records, receipt);
+    }
+    dispatcher.sent(records, receipt);
   }
 
   @Override

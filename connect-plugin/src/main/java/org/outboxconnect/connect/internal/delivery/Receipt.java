@@ -73,13 +73,6 @@ public final class Receipt {
   }
 
   /**
-   * Waits up to the given time for {@link #isAcknowledged} to become true, and returns its value.
-   */
-  public boolean await(long maxMillis) throws InterruptedException {
-    return gate == null || gate.await(this::isAcknowledged, maxMillis);
-  }
-
-  /**
    * Waits up to the given time for {@link #isBatchAcknowledged} to become true, and returns its
    * value.
    */

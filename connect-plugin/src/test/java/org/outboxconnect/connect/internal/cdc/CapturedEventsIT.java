@@ -12,7 +12,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.schema.SchemaScripts;
-import org.outboxconnect.smt.internal.message.ConvertedMessage;
 
 /** Which changes become events. */
 @Tag("extended")
@@ -51,7 +50,6 @@ class CapturedEventsIT {
 
       assertThat(task.await(45)).isEqualTo(range(1, 45));
       task.pollUntil(() -> !database.has("SELECT 1 FROM outbox_status WHERE relay <> 'cdc'"));
-      assertThat(task.count("sessions-opened-total")).isOne();
       assertThat(database.texts("SELECT concat(relay, problem) FROM outbox_status"))
           .containsExactly("cdc", "cdc", "cdc");
     }
@@ -177,7 +175,6 @@ class CapturedEventsIT {
       database.write("outbox_write", 3, 3);
 
       assertThat(task.await(3)).containsExactly(1, 2, 3);
-      assertThat(task.count("sessions-opened-total")).isEqualTo(CdcDatabase.isDirect() ? 1 : 2);
     }
   }
 
@@ -198,7 +195,7 @@ class CapturedEventsIT {
                   "SELECT 1 FROM pg_replication_slots WHERE confirmed_flush_lsn > '%s'"
                       .formatted(end)));
       assertThat(task.await(10)).isEqualTo(range(1, 10));
-      assertThat(database.texts("SELECT payload FROM outbox")).isEmpty();
+      task.pollUntil(() -> !database.has("SELECT 1 FROM outbox"));
       assertThat(
               database.texts(
                   "SELECT DISTINCT chr(get_byte(data, 0)) FROM pg_logical_slot_peek_binary_changes('neighbour',"
@@ -209,61 +206,21 @@ class CapturedEventsIT {
   }
 
   @Test
-  void should_deliver_its_own_messages_also_after_the_chain_has_stopped_reading_them()
-      throws Exception {
-    database.run(
-        "SELECT outbox_create('public', 'other', 'other', 'other')",
-        "SELECT outbox_set_relay('unknown', true, 'other')");
-    database.install("SET outbox.table_name = other");
-    Map<String, String> withMessages =
-        database.settings(
-            "transforms", "message,outbox",
-            "transforms.message.type", "org.outboxconnect.smt.OutboxMessage");
-    Map<String, Object> offset;
-    try (DrivenCdcTask task = new DrivenCdcTask(withMessages)) {
-      database.write("other_emit", 101, 101);
-      database.write("outbox_emit", 1, 2);
-
-      assertThat(task.await(2)).containsExactly(1, 2);
-      assertThat(task.messages).isEqualTo(2);
-      assertThat(task.events).hasOnlyElementsOfType(ConvertedMessage.class);
-      offset = task.storedOffset;
-    }
-    database.write("outbox_emit", 3, 4);
-
-    try (DrivenCdcTask task = new DrivenCdcTask(database.settings(), offset)) {
-      database.write("outbox_emit", 5, 5);
-
-      assertThat(task.await(3)).containsExactly(3, 4, 5);
-      assertThat(database.status("messages")).isEqualTo("f");
-    }
-  }
-
-  @Test
-  void should_not_convert_a_message_that_another_smt_sees_first() throws Exception {
-    Map<String, String> settings =
-        database.settings(
-            "transforms", "first,message,outbox",
-            "transforms.first.type", "org.apache.kafka.connect.transforms.InsertHeader",
-            "transforms.message.type", "org.outboxconnect.smt.OutboxMessage");
-    try (DrivenCdcTask task = new DrivenCdcTask(settings)) {
-      database.write("outbox_emit", 1, 1);
-
-      assertThat(task.await(1)).containsExactly(1);
-      assertThat(task.messages).isOne();
-      assertThat(task.events).doesNotHaveAnyElementsOfTypes(ConvertedMessage.class);
-    }
-  }
-
-  @Test
-  void should_ignore_messages_that_no_write_function_can_have_emitted() throws Exception {
+  void should_start_with_the_message_settings_of_an_earlier_release_and_relay_no_message() throws Exception {
     database.run(
         "SELECT pg_logical_emit_message(true, 'outbox.public.outbox', '{\"id\":\"' || gen_random_uuid()"
             + " || '\",\"aggregate_type\":\"order\",\"aggregate_id\":\"1\",\"event_type\":\"Placed\",\"headers\":{},\"payload\":101}')",
         "SELECT pg_logical_emit_message(true, 'outbox.junk', 'x')");
-    database.write("outbox_write", 1, 1);
+    database.write("outbox_emit", 1, 1);
+    Map<String, String> settings =
+        database.settings(
+            "transforms", "message,outbox",
+            "transforms.message.type", "org.outboxconnect.smt.OutboxMessage",
+            "message.prefix.include.list", "outbox\\..*",
+            "probes.enabled", "false");
 
-    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+    assertThat(CdcValidationIT.errors(settings)).isEmpty();
+    try (DrivenCdcTask task = new DrivenCdcTask(settings)) {
       assertThat(task.await(1)).containsExactly(1);
     }
   }
@@ -279,7 +236,8 @@ class CapturedEventsIT {
       database.write("outbox_write", 3, 3);
 
       assertThat(task.await(3)).containsExactly(1, 2, 3);
-      assertThat(database.status("concat(slot_name, ' ', fallback_rows)")).isEqualTo("shop 0");
+      task.pollUntil(() -> database.pending().isEmpty());
+      assertThat(database.status("slot_name")).isEqualTo("shop");
     }
   }
 }

@@ -117,11 +117,6 @@ public final class CdcDatabase implements AutoCloseable {
             .formatted(function, first, last));
   }
 
-  /** Lets the connector read rows from the table, and create its slot again. */
-  void turnOnHealing() throws SQLException {
-    run("ALTER DATABASE %s SET outbox.test_healing = on".formatted(name));
-  }
-
   /** Runs a statement without the trigger that would replay a row whose mark it removes. */
   void runWithoutTriggers(String statement) throws SQLException {
     run("SET session_replication_role = replica", statement, "RESET session_replication_role");
@@ -132,12 +127,6 @@ public final class CdcDatabase implements AutoCloseable {
     return texts("SELECT payload FROM outbox WHERE published_at IS NULL ORDER BY position").stream()
         .map(Integer::valueOf)
         .toList();
-  }
-
-  /** Calls outbox_mark_published once, and returns whether every row is marked. */
-  boolean marksAll(String outbox) throws SQLException {
-    run("SELECT outbox_mark_published(outbox => '%s')".formatted(outbox));
-    return !has("SELECT 1 FROM %s WHERE published_at IS NULL".formatted(outbox));
   }
 
   public void run(String... statements) throws SQLException {
@@ -171,6 +160,14 @@ public final class CdcDatabase implements AutoCloseable {
     return texts(
             "SELECT %s FROM outbox_status WHERE outbox_table = 'public.outbox'".formatted(column))
         .get(0);
+  }
+
+  /** Waits until the task streams the slot, and Kafka has every event. */
+  void awaitStreaming(DrivenCdcTask task) throws Exception {
+    task.pollUntil(
+        () -> has("SELECT 1 FROM pg_replication_slots WHERE active AND confirmed_flush_lsn IS NOT NULL")
+            && !has("SELECT 1 FROM outbox_baselines WHERE baseline IS NULL") && pending().isEmpty());
+    task.await(0);
   }
 
   /** Also while a connector reads them. */

@@ -72,14 +72,6 @@ final class DecodedOutbox implements Catalog {
   }
 
   @Override
-  public List<String> installations() {
-    return List.of();
-  }
-
-  @Override
-  public void findInstallations() {}
-
-  @Override
   public Map<String, Column> columns(String schema, String table) {
     return Map.of();
   }
@@ -92,10 +84,5 @@ final class DecodedOutbox implements Catalog {
   @Override
   public boolean isCopy(String schema, String table, long transactionId) {
     return false;
-  }
-
-  @Override
-  public double messagesUntilMicros(String prefix) {
-    return 0;
   }
 }

@@ -36,12 +36,7 @@ class DirectReaderIT {
   class CapturedEvents extends CapturedEventsIT {}
 
   @Nested
-  class Fallback extends FallbackRowsIT {}
-
-  /** Probes need only the rows from the reader, which one test below shows. */
-  @Nested
-  @Tag("soak")
-  class Probing extends ProbesIT {}
+  class TableRows extends TableRowsIT {}
 
   @Nested
   class PendingRows extends PendingRowsIT {}
@@ -63,8 +58,8 @@ class DirectReaderIT {
     @Test
     @Tag("soak")
     @Override
-    void should_fail_when_the_slot_is_invalidated() throws Exception {
-      super.should_fail_when_the_slot_is_invalidated();
+    void should_replace_an_invalidated_slot() throws Exception {
+      super.should_replace_an_invalidated_slot();
     }
 
     @Test
@@ -72,16 +67,6 @@ class DirectReaderIT {
     @Override
     void should_fail_when_the_role_loses_replication_while_it_runs() throws Exception {
       super.should_fail_when_the_role_loses_replication_while_it_runs();
-    }
-  }
-
-  @Test
-  void should_report_skipped_rows_and_deliver_them_once_the_fault_is_gone() throws Exception {
-    ProbesIT probes = new ProbesIT();
-    try {
-      probes.should_report_skipped_rows_and_deliver_them_once_the_fault_is_gone();
-    } finally {
-      probes.drop();
     }
   }
 

@@ -19,8 +19,6 @@ import org.apache.kafka.connect.source.SourceTaskContext;
 import org.apache.kafka.connect.storage.OffsetStorageReader;
 import org.outboxconnect.connect.OutboxInterceptor;
 import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
-import org.outboxconnect.smt.OutboxMessage;
-import org.outboxconnect.smt.internal.message.ConvertedMessage;
 
 /** Runs the task as a worker does, on the test's thread, with the offset in a field. */
 public final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, OffsetStorageReader {
@@ -30,7 +28,6 @@ public final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, Of
   public final List<SourceRecord> events = new ArrayList<>();
   final List<Integer> payloads = new ArrayList<>();
   int heartbeats;
-  int messages;
   private volatile boolean isClosing;
   volatile Map<String, Object> storedOffset;
 
@@ -108,13 +105,10 @@ public final class DrivenCdcTask implements AutoCloseable, SourceTaskContext, Of
       heartbeats++;
       return;
     }
-    SourceRecord change = new OutboxMessage<SourceRecord>().apply(record);
-    messages +=
-        record instanceof ConvertedMessage || !change.topic().equals(record.topic()) ? 1 : 0;
-    events.add(change);
+    events.add(record);
     String payload =
         String.valueOf(
-            ChangeInspector.field(ChangeInspector.field(change.value(), "after"), "payload"));
+            ChangeInspector.field(ChangeInspector.field(record.value(), "after"), "payload"));
     payloads.add(payload.matches("\\d+") ? Integer.parseInt(payload) : payload.length());
   }
 

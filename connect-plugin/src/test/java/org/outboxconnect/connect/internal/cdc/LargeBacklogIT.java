@@ -25,7 +25,6 @@ class LargeBacklogIT {
     try (CdcDatabase database = new CdcDatabase();
         Connection snapshot = database.connect();
         Connection writer = database.connect()) {
-      database.turnOnHealing();
       try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
         task.await(0);
       }

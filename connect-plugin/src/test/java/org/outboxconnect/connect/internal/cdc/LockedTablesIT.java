@@ -44,9 +44,6 @@ class LockedTablesIT {
 
       for (String table : tables) {
         for (String mode : TableLock.MODES) {
-          if (table.equals("outbox_fallback") && mode.equals("ACCESS EXCLUSIVE")) {
-            continue;
-          }
           try (TableLock lock = new TableLock(database.connect(), table, mode)) {
             long start = System.nanoTime();
             do {
@@ -72,15 +69,13 @@ class LockedTablesIT {
     }
   }
 
-  /**
-   * Only the check writes to the first table, and only the record of a confirmation to the second.
-   */
+  /** The check writes to the first table, and the record of a confirmation to the second. */
   @ParameterizedTest
   @CsvSource({
-    "debezium, outbox_fallback",
-    "direct, outbox_fallback",
-    "debezium, outbox_reads",
-    "direct, outbox_reads"
+    "debezium, outbox_slots",
+    "direct, outbox_slots",
+    "debezium, outbox_baselines",
+    "direct, outbox_baselines"
   })
   void should_not_confirm_the_slot_without_its_check_or_its_record(String reader, String table)
       throws Exception {
@@ -99,22 +94,6 @@ class LockedTablesIT {
       task.pollUntil(() -> number(database, CONFIRMED) > unconfirmable);
       assertThat(task.count("sessions-opened-total")).isOne();
       assertThat(database.status("possible_gap")).isNull();
-    }
-  }
-
-  @Test
-  void should_send_nothing_while_it_cannot_look_for_fallback_rows() throws Exception {
-    try (CdcDatabase database = new CdcDatabase();
-        DrivenCdcTask task = start(database, "direct")) {
-      try (TableLock lock =
-          new TableLock(database.connect(), "outbox_fallback", "ACCESS EXCLUSIVE")) {
-        database.run(TableLock.INSERT.formatted(++written));
-        long start = System.nanoTime();
-        task.pollUntil(() -> hasPassed(start, LOCK_TIME));
-
-        assertThat(task.payloads).doesNotContain(written);
-      }
-      assertThat(task.await(written)).contains(written);
     }
   }
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.outboxconnect.connect.internal.cdc.CdcValidationIT.errors;
 
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
@@ -17,7 +16,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.postgres.QuarantinedEvents;
-import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.smt.internal.row.CapturedRow;
 import org.outboxconnect.smt.internal.row.OutboxTables;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -111,7 +109,7 @@ class LossGuardsIT {
     settings.put(key, "true");
     database.run(
         "ALTER PUBLICATION outbox DROP TABLE outbox",
-        "ALTER PUBLICATION outbox ADD TABLE outbox (id, aggregate_type, aggregate_id, event_type, payload, headers)");
+        "ALTER PUBLICATION outbox ADD TABLE outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, position, transient)");
 
     String error = errors(settings).get(key);
     database.run(error.substring(error.indexOf("BEGIN"), error.indexOf("COMMIT")) + "COMMIT");
@@ -120,46 +118,31 @@ class LossGuardsIT {
   }
 
   @Test
-  void should_forbid_spilling_a_column_that_only_debezium_converts() throws Exception {
+  void should_keep_a_malformed_message_of_an_earlier_release_parked() throws Exception {
+    parkTwoEvents();
     database.run(
-        "ALTER TABLE outbox ADD amount numeric(8, 2)",
-        "ALTER PUBLICATION outbox SET TABLE outbox, outbox_heartbeat");
+        "DELETE FROM outbox WHERE aggregate_id = 'first'",
+        "UPDATE outbox_held SET outbox_table = NULL, row_position = NULL, topic = '', reason = 'message', column_names = '{prefix,content}', column_types = '{TEXT,BYTEA}', column_texts = ARRAY['outbox.junk', '\\x78'] WHERE 'first' = ANY (column_texts)",
+        "SELECT outbox_release(array_agg(event_id)) FROM outbox_held");
 
-    assertThat(spillObstacle()).isNull();
-    assertThat(
-            spillObstacle("transforms.outbox.table.fields.additional.placement", "amount:header"))
-        .contains("column \"amount\"");
+    try (DrivenCdcTask task = new DrivenCdcTask(parking())) {
+      task.pollUntil(() -> database.texts("SELECT 1 FROM outbox_held").size() == 1);
+
+      assertThat(aggregatesSentBy(task)).containsExactly("second");
+      assertThat(database.texts("SELECT state || ' ' || reason FROM outbox_held"))
+          .containsExactly("parked message");
+    }
   }
 
   @Test
-  void should_forbid_spilling_past_a_post_processor() throws Exception {
-    assertThat(
-            spillObstacle(
-                "post.processors", "again",
-                "post.processors.again.type",
-                    "io.debezium.processors.reselect.ReselectColumnsPostProcessor"))
-        .contains("post.processors");
-  }
+  void should_store_a_quarantined_event_while_the_slot_is_missing() throws Exception {
+    database.dropSlots();
 
-  @Test
-  void should_forbid_spilling_a_slot_that_two_installations_share() throws Exception {
-    try (Connection connection = database.connect()) {
-      CdcDatabase.run(connection, "CREATE SCHEMA second", "SET search_path = second");
-      SchemaScripts.OUTBOX.apply(connection);
-      SchemaScripts.ROLES.apply(connection);
-    }
-    database.run(
-        "GRANT %s TO relay".formatted(database.texts("SELECT second.outbox_role('relay')").get(0)),
-        "ALTER PUBLICATION outbox ADD TABLE second.outbox, second.outbox_heartbeat");
+    new QuarantinedEvents(new CdcConfig(database.settings()))
+        .keep(new OutboxTables().insertedBy(DecodedOutbox.event()).orElseThrow());
 
-    assertThat(spillObstacle()).contains("several schemas");
-  }
-
-  private String spillObstacle(String... settings) throws Exception {
-    try (DrivenCdcTask task = new DrivenCdcTask(database.settings(settings))) {
-      task.await(0);
-    }
-    return database.texts("SELECT obstacle FROM outbox_spills").get(0);
+    assertThat(database.texts("SELECT event_id FROM outbox_quarantined"))
+        .containsExactly(DecodedOutbox.EVENT_ID);
   }
 
   @Test

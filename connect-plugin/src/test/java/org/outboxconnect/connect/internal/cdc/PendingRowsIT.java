@@ -9,10 +9,13 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
+import org.apache.kafka.connect.data.Struct;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.postgres.PostgresCdcStore;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
@@ -22,6 +25,8 @@ import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 class PendingRowsIT {
 
   private static final String APPEND = "SELECT outbox_append('order', 'a', 'Placed', '%d')";
+
+  private static final String WRITE = "SELECT outbox_write('order', 'a', 'Placed', '%d')";
 
   private CdcDatabase database;
 
@@ -37,11 +42,11 @@ class PendingRowsIT {
 
   @Test
   void should_keep_the_order_of_commits_while_the_slot_is_healthy() throws Exception {
-    try (DrivenCdcTask task = healingTask();
+    try (DrivenCdcTask task = startTask();
         Connection slow = database.connect()) {
       task.await(0);
       slow.setAutoCommit(false);
-      CdcDatabase.run(slow, "SAVEPOINT nested", APPEND.formatted(2), "RELEASE nested");
+      CdcDatabase.run(slow, "SAVEPOINT nested", WRITE.formatted(2), "RELEASE nested");
       database.run(APPEND.formatted(1));
       slow.commit();
 
@@ -54,13 +59,13 @@ class PendingRowsIT {
   void should_miss_no_row_whose_commit_waits_for_a_synchronous_standby() throws Exception {
     database.run("ALTER ROLE ALL SET synchronous_commit = local", "SET synchronous_commit = local");
     database.server().set("synchronous_standby_names", "absent");
-    try (DrivenCdcTask task = healingTask();
+    try (DrivenCdcTask task = startTask();
         Connection waiting = database.connect()) {
       task.await(0);
       FutureTask<Void> commit =
           new FutureTask<>(
               () -> {
-                CdcDatabase.run(waiting, "SET synchronous_commit = on", APPEND.formatted(1));
+                CdcDatabase.run(waiting, "SET synchronous_commit = on", WRITE.formatted(1));
                 return null;
               });
       new Thread(commit).start();
@@ -83,13 +88,13 @@ class PendingRowsIT {
 
   @Test
   void should_send_a_row_that_the_slot_has_missed_before_its_successor() throws Exception {
-    try (DrivenCdcTask task = healingTask()) {
+    try (DrivenCdcTask task = startTask()) {
       task.await(0);
       database.run(APPEND.formatted(1));
       task.pollUntil(() -> database.pending().isEmpty());
 
       turnFirstRowInto(2);
-      database.run(APPEND.formatted(3));
+      database.run(WRITE.formatted(3));
 
       assertThat(task.await(3)).containsExactly(1, 2, 3);
       assertThat(task.count("sessions-opened-total")).isGreaterThan(1);
@@ -98,7 +103,7 @@ class PendingRowsIT {
 
   @Test
   void should_find_a_missed_row_without_a_successor() throws Exception {
-    try (DrivenCdcTask task = healingTask()) {
+    try (DrivenCdcTask task = startTask()) {
       task.await(0);
       database.run(APPEND.formatted(1));
       task.pollUntil(() -> database.pending().isEmpty());
@@ -111,18 +116,18 @@ class PendingRowsIT {
 
   @Test
   void should_deliver_in_order_and_report_it_while_the_publication_is_broken() throws Exception {
-    try (DrivenCdcTask task = healingTask()) {
+    try (DrivenCdcTask task = startTask()) {
       task.await(0);
       database.run(APPEND.formatted(1));
       task.pollUntil(() -> database.pending().isEmpty());
 
-      database.run("ALTER PUBLICATION outbox DROP TABLE outbox", APPEND.formatted(2));
+      database.run("ALTER PUBLICATION outbox DROP TABLE outbox", WRITE.formatted(2));
       task.pollUntil(() -> database.pending().isEmpty());
       assertThat(database.status("problem_code")).isEqualTo("publication_incomplete");
 
       database.run(APPEND.formatted(3));
       database.install();
-      database.run(APPEND.formatted(4));
+      database.run(WRITE.formatted(4));
 
       task.pollUntil(
           () -> database.has("SELECT 1 FROM outbox_baselines WHERE baseline IS NOT NULL"));
@@ -131,38 +136,11 @@ class PendingRowsIT {
   }
 
   @Test
-  void should_send_all_unmarked_rows_except_the_confirmed_ones_above_an_earlier_baseline()
-      throws Exception {
-    database.dropSlots();
-    database.run(APPEND.formatted(1));
-    database.install();
-    database.run("SELECT outbox_mark_published()", APPEND.formatted(2));
-    String end = database.texts("SELECT pg_current_wal_insert_lsn()").get(0);
-    try (DrivenCdcTask earlier = new DrivenCdcTask(database.settings())) {
-      earlier.pollUntil(
-          () ->
-              database.has(
-                  "SELECT 1 FROM pg_replication_slots WHERE confirmed_flush_lsn >= '%s'"
-                      .formatted(end)));
-      assertThat(earlier.payloads).containsExactly(2);
-    }
-    database.runWithoutTriggers("UPDATE outbox SET published_at = NULL");
-    database.run(APPEND.formatted(3));
-    assertThat(database.texts("SELECT baseline FROM outbox_marks")).containsExactly("1");
-
-    try (DrivenCdcTask task = healingTask()) {
-      task.pollUntil(() -> database.pending().isEmpty());
-      assertThat(task.await(2)).containsExactly(1, 3);
-    }
-  }
-
-  @Test
   void should_replay_a_row_that_the_table_has_supplied() throws Exception {
-    database.turnOnHealing();
     database.dropSlots();
     database.run(
-        "SET outbox.test_healing = on", "SELECT outbox_set_relay('cdc')", APPEND.formatted(1));
-    try (DrivenCdcTask task = healingTask()) {
+        "SELECT outbox_set_relay('cdc')", APPEND.formatted(1));
+    try (DrivenCdcTask task = startTask()) {
       task.pollUntil(() -> database.has("SELECT 1 FROM outbox_baselines WHERE baseline = 1"));
       task.await(1);
 
@@ -173,21 +151,34 @@ class PendingRowsIT {
     }
   }
 
-  @Test
-  void should_heal_nothing_while_the_publication_lacks_the_position() throws Exception {
-    database.run(
-        "ALTER PUBLICATION outbox SET TABLE outbox (id, aggregate_type, aggregate_id, event_type, payload, headers), outbox_heartbeat");
-    try (DrivenCdcTask task = healingTask()) {
-      database.run(APPEND.formatted(1));
+  @ParameterizedTest
+  @ValueSource(strings = {"position, transient", "headers, transient", "headers, position"})
+  void should_send_each_event_once_and_whole_when_the_publication_lacks_a_column(String columns)
+      throws Exception {
+    try (DrivenCdcTask task = startTask()) {
+      task.await(0);
+      database.run(
+          "ALTER PUBLICATION outbox SET TABLE outbox (id, aggregate_type, aggregate_id, event_type, payload, %s), outbox_heartbeat"
+              .formatted(columns),
+          WRITE.formatted(1),
+          APPEND.formatted(2));
+      task.pollUntil(() -> database.pending().isEmpty());
+      assertThat(database.status("problem_code")).isEqualTo("publication_incomplete");
 
-      assertThat(task.await(1)).containsExactly(1);
-      assertThat(database.texts("SELECT slot_name FROM outbox_baselines")).isEmpty();
+      database.run(WRITE.formatted(3));
+      database.install();
+      database.run(WRITE.formatted(4));
+      database.awaitStreaming(task);
+
+      assertThat(task.payloads).isEqualTo(range(1, 4));
+      assertThat(task.events)
+          .allMatch(event -> ((Struct) event.value()).getStruct("after").get("headers") != null);
+      assertThat(database.status("coalesce(problem, possible_gap)")).isNull();
     }
   }
 
   @Test
   void should_let_only_one_task_read_the_table() throws Exception {
-    database.turnOnHealing();
     CdcConfig config = new CdcConfig(database.settings());
     try (CdcStore first = new PostgresCdcStore(config, null);
         CdcStore second = new PostgresCdcStore(config, null)) {
@@ -207,8 +198,7 @@ class PendingRowsIT {
             .formatted(payload));
   }
 
-  private DrivenCdcTask healingTask() throws SQLException {
-    database.turnOnHealing();
+  private DrivenCdcTask startTask() throws SQLException {
     Map<String, String> settings = database.settings("retriable.restart.connector.wait.ms", "100");
     return new DrivenCdcTask(settings);
   }

@@ -30,8 +30,6 @@ import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.smt.IsOutboxInsert;
 import org.outboxconnect.smt.OutboxGuard;
 import org.outboxconnect.smt.OutboxHeaders;
-import org.outboxconnect.smt.OutboxMessage;
-import org.outboxconnect.smt.internal.message.ConvertedMessage;
 import org.outboxconnect.stack.process.Wait;
 import org.postgresql.PGConnection;
 
@@ -89,7 +87,6 @@ class ReadersAgreeIT {
   }
 
   private void generate(CdcDatabase database, List<String> tables) throws Exception {
-    database.run("SELECT outbox_set_relay('cdc', messages => true)");
     try (Connection connection = database.connect()) {
       connection.setAutoCommit(false);
       for (int step = 0; step < 300; step++) {
@@ -105,7 +102,8 @@ class ReadersAgreeIT {
     for (String table : tables) {
       database.write(table + "_append", LAST, LAST + 6); // for each shard
     }
-    assertThat(database.texts("SELECT id FROM outbox_fallback")).isEmpty();
+    // Each reader settles the rows. It streams them nevertheless, because they follow the baseline.
+    assertThat(database.texts("SELECT DISTINCT baseline FROM outbox_baselines")).containsExactly("0");
   }
 
   private void change(Connection connection, String table) throws Exception {
@@ -185,7 +183,6 @@ class ReadersAgreeIT {
         changes.stream().map(change -> ChangeInspector.field(change.value(), "source")).toList();
     assertThat(
             changes.stream()
-                .filter(change -> !(change instanceof ConvertedMessage))
                 .map(change -> ChangeInspector.field(change.value(), "source"))
                 .anyMatch(CheckedStruct.class::isInstance))
         .as("has copies")
@@ -200,7 +197,6 @@ class ReadersAgreeIT {
       throws Exception {
     List<Transformation<SourceRecord>> chain =
         List.of(
-            configured(new OutboxMessage<>(), Map.of()),
             configured(new OutboxGuard<>(), Map.of("on.violation", "quarantine")));
     List<Transformation<SourceRecord>> routing =
         List.of(
@@ -236,11 +232,7 @@ class ReadersAgreeIT {
                 "slot.name",
                 slot,
                 "publication.name",
-                slot,
-                "transforms",
-                "message,outbox",
-                "transforms.message.type",
-                OutboxMessage.class.getName()))) {
+                slot))) {
       task.confirms = false;
       task.topics =
           change -> {
@@ -267,18 +259,13 @@ class ReadersAgreeIT {
     return record;
   }
 
-  /** A message outside a transaction has no commit time, and Debezium repeats an earlier one. */
+  /**
+   * Leaves out the LSN of the previous commit, because only Debezium sees the transactions that have
+   * nothing but a logical decoding message.
+   */
   private static String describe(SourceRecord record) {
     Map<String, Object> offset = new TreeMap<>(record.sourceOffset());
-    offset
-        .keySet()
-        .removeAll(
-            offset.containsKey("txId")
-                ? Set.of("outbox_session")
-                : Set.of("outbox_session", "ts_usec"));
-    if (offset.get("messageType").equals("MESSAGE")) { // Debezium repeats that of an earlier row
-      offset.remove("lsn_events_processed");
-    }
+    offset.keySet().removeAll(Set.of("outbox_session", "lsn_commit"));
     List<String> parts =
         new ArrayList<>(
             List.of(record.topic(), text(record.key()), text(record.value()), offset.toString()));

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 
 /** A converter that writes schemas must not see which route an event took. */
 @Tag("ci")
@@ -56,7 +57,6 @@ class RecordBytesIT {
       database.install();
       database.install("SET outbox.table_name = renamed");
       database.run(
-          "SELECT outbox_set_relay('cdc', messages => true)",
           EVENT.formatted("outbox_write"),
           EVENT.formatted("outbox_emit"),
           EVENT.formatted("renamed_write"),
@@ -65,7 +65,7 @@ class RecordBytesIT {
       try (DrivenCdcTask task = new DrivenCdcTask(database.settings("reader", reader))) {
         task.await(4);
 
-        assertThat(task.count("fallback-rows-total")).isOne();
+        assertThat(task.events).filteredOn(RecordBytesIT::isFromTable).hasSize(1);
         assertThat(task.events.stream().map(RecordBytesIT::keyAndValue))
             .hasSize(4)
             .containsOnly(
@@ -78,7 +78,7 @@ class RecordBytesIT {
 
   /** EventRouter can take the key from any column. */
   @Test
-  void should_describe_each_column_of_a_fallback_row_as_debezium_does() throws Exception {
+  void should_describe_each_column_of_a_row_from_the_table_as_debezium_does() throws Exception {
     try (CdcDatabase database = new CdcDatabase()) {
       for (int i = 0; i < OWN_COLUMNS.size(); i++) {
         database.run("ALTER TABLE outbox ADD own_%d %s".formatted(i, OWN_COLUMNS.get(i)));
@@ -92,12 +92,16 @@ class RecordBytesIT {
       try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
         task.await(2);
 
-        assertThat(task.count("fallback-rows-total")).isOne();
+        assertThat(task.events).filteredOn(RecordBytesIT::isFromTable).hasSize(1);
         assertThat(columns(task.events.get(0)))
             .hasSizeGreaterThan(OWN_COLUMNS.size())
             .containsExactlyElementsOf(columns(task.events.get(1)));
       }
     }
+  }
+
+  private static boolean isFromTable(SourceRecord record) {
+    return record instanceof CdcEvent event && event.source() == CdcEvent.Source.TABLE;
   }
 
   private static List<String> keyAndValue(SourceRecord change) {

@@ -8,11 +8,11 @@ import java.io.StringReader;
 import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -61,8 +61,12 @@ class ResumeIT {
       offset.keySet().removeIf(key -> key.startsWith("outbox_"));
     }
 
+    // An offset of Debezium's own connector covers only its own transaction.
+    List<Integer> expected = new ArrayList<>(isDebeziums ? range(1, 3) : List.of());
+    expected.addAll(range(delivered + 1, 7));
+
     try (DrivenCdcTask task = new DrivenCdcTask(exactlyOnce(), offset)) {
-      assertThat(task.await(7 - delivered)).isEqualTo(range(delivered + 1, 7));
+      assertThat(task.await(expected.size())).isEqualTo(expected);
       assertThat(database.status("possible_gap")).isNull();
     }
   }
@@ -98,46 +102,13 @@ class ResumeIT {
         "SAVEPOINT s; SELECT outbox_emit(%s); RELEASE s; SELECT outbox_write(%s)",
         "SELECT outbox_emit(%s); SAVEPOINT s; SELECT outbox_append(%s); RELEASE s"
       })
-  void should_keep_a_message_before_the_next_row_across_savepoints_and_a_restart(String pair)
+  void should_keep_the_order_of_a_transaction_across_savepoints_and_a_restart(String pair)
       throws Exception {
-    database.run("SELECT outbox_set_relay('cdc', messages => true)");
     writePairs(pair);
     Map<String, Object> offset = unconfirmedOffset(100, 51);
 
     try (DrivenCdcTask task = new DrivenCdcTask(exactlyOnce(), offset)) {
       assertThat(task.await(49)).isEqualTo(range(52, 100));
-    }
-  }
-
-  /**
-   * Released versions of outbox_emit wrote no separator, and a slot can still hold their events.
-   */
-  @ParameterizedTest
-  @ValueSource(ints = {1, 2})
-  void should_lose_no_message_that_is_decoded_after_a_row_with_its_lsn(int deliveredOfPair)
-      throws Exception {
-    database.run(
-        "SELECT outbox_set_relay('cdc', messages => true)",
-        """
-        DO $$ BEGIN EXECUTE regexp_replace(
-          pg_get_functiondef('outbox_emit(text, text, text, jsonb, jsonb, uuid)'::regprocedure),
-          'separator := setval[^;]*;', ''); END $$""");
-    writePairs("SAVEPOINT s; SELECT outbox_emit(%s); RELEASE s; SELECT outbox_write(%s)");
-    List<Integer> decoded;
-    int delivered;
-    Map<String, Object> offset;
-    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
-      task.confirms = false;
-      decoded = task.await(100);
-      assertThat(decoded).as("some pair is swapped").isNotEqualTo(range(1, 100));
-      delivered =
-          deliveredOfPair
-              + IntStream.range(0, 100).filter(i -> decoded.get(i) != i + 1).min().orElseThrow();
-      offset = new HashMap<>(task.events.get(delivered - 1).sourceOffset());
-    }
-
-    try (DrivenCdcTask task = new DrivenCdcTask(exactlyOnce(), offset)) {
-      assertThat(task.await(100 - delivered)).isEqualTo(decoded.subList(delivered, 100));
     }
   }
 
@@ -172,28 +143,31 @@ class ResumeIT {
   }
 
   @Test
-  void should_report_a_slot_that_was_recreated_by_hand_and_mark_no_row_that_it_missed()
-      throws Exception {
+  void should_deliver_what_a_slot_that_was_recreated_by_hand_has_missed() throws Exception {
     try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
       task.await(0);
       database.dropSlots();
-      database.write("outbox_append", 100, 100);
-      database.run(
-          "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')",
-          "SELECT outbox_mark_published()");
       database.write("outbox_append", 1, 1);
-      assertThat(task.await(1)).containsExactly(1);
-      database.write("outbox_append", 2, 2);
+      database.write("outbox_write", 2, 2);
+      database.run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+      database.write("outbox_write", 3, 3);
 
-      String marked = "SELECT payload FROM outbox WHERE published_at IS NOT NULL";
-      task.pollUntil(() -> database.has(marked + " AND payload = '2'"));
-      database.run("SELECT outbox_mark_published()");
-      task.await(2);
-      database.run("SELECT outbox_mark_published()");
+      assertThat(task.await(3)).containsExactly(1, 2, 3);
+      task.pollUntil(() -> database.pending().isEmpty());
+      assertThat(database.status("coalesce(problem, possible_gap)")).isNull();
+    }
+  }
 
-      assertThat(database.texts(marked)).containsExactlyInAnyOrder("1", "2");
-      assertThat(database.status("possible_gap")).contains("recreated or advanced");
-      assertThat(database.status("problem")).contains("may have missed");
+  /** Only Debezium's reader sees a transaction that has nothing but a logical decoding message. */
+  @Test
+  void should_verify_an_offset_that_follows_another_application_s_message() throws Exception {
+    database.write("outbox_write", 1, 1);
+    database.run("SELECT pg_logical_emit_message(true, 'other', 'x')");
+    database.write("outbox_write", 2, 3);
+    Map<String, Object> offset = unconfirmedOffset(3, 2);
+
+    try (DrivenCdcTask task = new DrivenCdcTask(exactlyOnce(), offset)) {
+      assertThat(task.await(1)).containsExactly(3);
     }
   }
 

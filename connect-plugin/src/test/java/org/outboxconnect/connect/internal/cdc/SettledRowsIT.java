@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The connector marks a row when Kafka has acknowledged its event, and never otherwise. */
+/** The connector settles a row when Kafka has acknowledged its event, and never otherwise. */
 @Tag("ci")
 class SettledRowsIT {
 
@@ -56,6 +56,23 @@ class SettledRowsIT {
   }
 
   @Test
+  void should_delete_a_transient_row_only_when_kafka_has_its_event() throws Exception {
+    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+      task.confirms = false;
+      task.topics = record -> record.topic().contains("heartbeat") ? record.topic() : null;
+      database.write("outbox_write", 1, 1);
+      database.write("outbox_append", 2, 2);
+      task.await(2);
+      assertThat(database.pending()).containsExactly(1, 2);
+
+      task.topics = SourceRecord::topic;
+      task.held.forEach(task::acknowledge);
+      task.pollUntil(() -> database.pending().isEmpty());
+      assertThat(database.texts("SELECT payload FROM outbox")).containsExactly("2");
+    }
+  }
+
+  @Test
   void should_mark_the_rows_of_a_new_outbox_before_the_next_heartbeat() throws Exception {
     try (DrivenCdcTask task =
         new DrivenCdcTask(database.settings("heartbeat.interval.ms", "25000"))) {
@@ -72,7 +89,6 @@ class SettledRowsIT {
 
   @Test
   void should_mark_nothing_for_a_second_slot_on_the_table() throws Exception {
-    database.turnOnHealing();
     database.run("SELECT pg_create_logical_replication_slot('second', 'pgoutput')");
     database.write("outbox_append", 1, 3);
     String end = database.texts("SELECT pg_current_wal_insert_lsn()").get(0);
@@ -83,13 +99,12 @@ class SettledRowsIT {
     }
 
     assertThat(database.pending()).isEqualTo(range(1, 3));
-    assertThat(database.texts("SELECT slot_name FROM outbox_baselines")).isEmpty();
+    assertThat(database.texts("SELECT slot_name FROM outbox_baselines")).doesNotContain("second");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"RETURN NULL", "RAISE 'No'"})
   void should_report_rows_that_a_trigger_keeps_and_send_them_once(String body) throws Exception {
-    database.turnOnHealing();
     database.run(
         "CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN %s; END$$"
             .formatted(body),
@@ -169,7 +184,6 @@ class SettledRowsIT {
 
   @Test
   void should_fail_and_name_a_policy_that_would_hide_the_rows() throws Exception {
-    database.turnOnHealing();
     database.run("ALTER TABLE outbox ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY");
 
     assertThatThrownBy(
@@ -184,7 +198,6 @@ class SettledRowsIT {
   @Test
   void should_repeat_nothing_under_exactly_once_when_the_task_dies_before_it_has_marked_the_rows()
       throws Exception {
-    database.turnOnHealing();
     Map<String, String> settings = database.settings("exactly.once.support", "required");
     Map<String, Object> offset;
     try (DrivenCdcTask task = new DrivenCdcTask(settings)) {
@@ -201,24 +214,6 @@ class SettledRowsIT {
     try (DrivenCdcTask task = new DrivenCdcTask(settings, offset)) {
       task.pollUntil(() -> database.pending().isEmpty());
       assertThat(task.await(1)).containsExactly(5);
-    }
-  }
-
-  @Test
-  void should_add_the_position_to_an_older_publication_without_a_gap() throws Exception {
-    database.run(
-        "ALTER PUBLICATION outbox SET TABLE outbox (id, aggregate_type, aggregate_id, event_type, payload, headers), outbox_heartbeat");
-    try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
-      database.write("outbox_append", 1, 1);
-      task.await(1);
-      database.run("SELECT outbox_clear_gap()");
-
-      database.install();
-      database.write("outbox_append", 2, 2);
-
-      task.pollUntil(() -> database.pending().equals(List.of(1)));
-      assertThat(task.await(2)).containsExactly(1, 2);
-      assertThat(database.status("possible_gap")).isNull();
     }
   }
 

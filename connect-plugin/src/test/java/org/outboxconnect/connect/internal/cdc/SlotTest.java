@@ -10,62 +10,81 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.slot.Slot;
+import org.outboxconnect.connect.internal.cdc.store.Moment;
 import org.outboxconnect.connect.internal.cdc.store.SlotStore;
-import org.outboxconnect.connect.internal.cdc.store.SpillStore;
 
-/** When a slot reports a gap or keeps its position, in the cases that the simulation lacks. */
+/** When a slot reports a gap or distrusts an offset, in the cases that the simulation lacks. */
 class SlotTest {
 
   private static final long CONFIRMED = 0x200;
-  private static final SpillStore.State SPILLED =
-      new SpillStore.State("public", false, 0, Position.endOf(7, 1, 0x300));
 
   private final Store store = new Store();
-  private final Slot slot = new Slot(store, DecodedOutbox.config(Map.of()), new Slot.SpillWait());
+  private final Slot slot = new Slot(store, DecodedOutbox.config(Map.of()));
 
   @Test
   void should_report_a_gap_when_the_slot_is_beyond_an_offset_of_debezium() throws SQLException {
-    slot.resume(Position.endOf(7, 1, CONFIRMED));
+    slot.verify(offset(CONFIRMED));
     assertThat(store.gaps).isEmpty();
 
-    slot.resume(Position.endOf(7, 1, 0x100));
+    slot.verify(offset(0x100));
 
     assertThat(store.gaps)
         .containsExactly("slot \"outbox\" is at 0/200, beyond the stored offset 0/100");
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"53400", "54000", "57014"})
-  void should_not_pass_a_spill_when_its_proof_exceeds_a_limit(String state) throws Exception {
-    store.peekFailure = new SQLException("over a limit", state);
-    slot.passSpilled(SPILLED);
-    assertThat(store.position).isEqualTo(CONFIRMED);
+  @Test
+  void should_report_no_gap_when_the_offset_precedes_a_drop_of_the_slot() throws SQLException {
+    store.wasDropped = true;
 
-    store.peekFailure = null;
-    slot.passSpilled(SPILLED);
-    assertThat(store.position).isEqualTo(0x300);
+    slot.verify(offset(0x100));
+
+    assertThat(store.gaps).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"INSERT, true", "MESSAGE, false"})
+  void should_skip_earlier_transactions_only_up_to_a_change_that_the_stream_shows(
+      String type, boolean isVerified) throws SQLException {
+    Position stored =
+        Position.of(
+            Map.of("lsn_commit", 0x300, "messageType", type, "outbox_source", "outbox/outbox"));
+
+    assertThat(slot.verify(stored).isVerified()).isEqualTo(isVerified);
   }
 
   @Test
-  void should_fail_and_not_pass_a_spill_when_the_connection_breaks_during_its_proof() {
+  void should_fail_when_the_connection_breaks_while_it_verifies_an_offset() {
     store.peekFailure = new SQLException("broken", "08006");
 
-    assertThatThrownBy(() -> slot.passSpilled(SPILLED)).isSameAs(store.peekFailure);
-    assertThat(store.position).isEqualTo(CONFIRMED);
+    assertThatThrownBy(() -> slot.verify(offset(0x300))).isSameAs(store.peekFailure);
+  }
+
+  private static Position offset(long commitLsn) {
+    return Position.of(Map.of("txId", 7, "ts_usec", 1, "lsn_commit", commitLsn));
   }
 
   /** A slot without standbys that contains every transaction. */
   private static final class Store implements SlotStore {
     final List<String> gaps = new ArrayList<>();
-    long position = CONFIRMED;
+    boolean wasDropped;
     SQLException peekFailure;
 
     @Override
+    public Moment observe() {
+      return Moment.NEVER;
+    }
+
+    @Override
+    public long currentMicros() {
+      return 1;
+    }
+
+    @Override
     public long idlePosition() {
-      return position;
+      return CONFIRMED;
     }
 
     @Override
@@ -77,17 +96,12 @@ class SlotTest {
     }
 
     @Override
-    public boolean precedesRetirement(Position stored) {
-      return false;
+    public boolean precedesDrop(Position stored) {
+      return wasDropped;
     }
 
     @Override
     public void recordConfirmation(long lsn) {}
-
-    @Override
-    public void advanceTo(long lsn) {
-      position = lsn;
-    }
 
     @Override
     public void recordUndecodable() {}
@@ -110,11 +124,6 @@ class SlotTest {
     @Override
     public Optional<String> standbyBehind(String installation, long lsn) {
       return Optional.empty();
-    }
-
-    @Override
-    public boolean awaitStandbys(String installation) {
-      return true;
     }
   }
 }

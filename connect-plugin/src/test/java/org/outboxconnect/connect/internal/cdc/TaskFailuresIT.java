@@ -2,52 +2,67 @@ package org.outboxconnect.connect.internal.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.outboxconnect.connect.internal.cdc.DrivenCdcTask.range;
 
+import java.nio.file.Files;
 import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.connect.storage.OffsetStorageReader;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
-import org.outboxconnect.stack.net.TcpProxy;
 import org.outboxconnect.stack.process.Wait;
 
 /** A task fails where retrying cannot help, and only there. */
 @Tag("extended")
 class TaskFailuresIT {
 
+  private static final String REVOKE = "REVOKE ALL ON FUNCTION outbox_cdc_settle FROM outbox_relay";
+
   @Test
   @SuppressWarnings("try") // the watch works in the background
-  void should_fail_without_creating_a_dropped_slot_and_be_restarted_after_each_repair()
-      throws Exception {
+  void should_be_restarted_after_a_repair_but_not_after_creating_its_slot() throws Exception {
     AtomicInteger restarts = new AtomicInteger();
     try (CdcDatabase database = new CdcDatabase();
         DrivenCdcTask task = new DrivenCdcTask(database.settings());
-        TcpProxy proxy = TcpProxy.to(database.server().host(), database.server().port());
         RecoveryWatch watch =
             RecoveryWatch.start(
-                new CdcConfig(database.settings("database.port", "" + proxy.port())),
+                new CdcConfig(database.settings()),
                 task,
                 isRecovered -> restarts.incrementAndGet())) {
       task.await(0);
       database.dropSlots();
-
-      assertFails(task, "slot \"outbox\" does not exist", "slot-recovery.md");
-      assertThat(database.texts("SELECT 1 FROM pg_replication_slots")).isEmpty();
+      database.write("outbox_write", 1, 1);
+      database.awaitStreaming(task);
+      assertThat(task.payloads).containsExactly(1);
       assertThat(restarts).hasValue(0);
-      proxy.stall(); // to the watch, a slot that is still being created is one more cause
-      String checks = "SELECT 1 FROM pg_stat_activity WHERE usename = 'relay' AND state = 'active'";
-      Wait.require("the last check", DrivenCdcTask.TIMEOUT, () -> !database.has(checks));
-      database.run(
-          "DROP PUBLICATION outbox",
-          "CREATE PUBLICATION outbox FOR TABLE outbox WITH (publish = 'insert')",
-          "SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
-      proxy.restore();
-      Wait.require("a restart for the new cause", DrivenCdcTask.TIMEOUT, () -> restarts.get() == 1);
-      assertThat(database.status("problem")).contains("lacks outbox_heartbeat");
+
+      database.run(REVOKE);
+      assertFails(task, "may not call", "outboxctl install");
       database.install();
-      Wait.require("the restart", DrivenCdcTask.TIMEOUT, () -> restarts.get() == 2);
+      Wait.require("the restart", DrivenCdcTask.TIMEOUT, () -> restarts.get() == 1);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void should_wait_for_the_upgrade_of_an_older_schema(boolean hasSlot) throws Exception {
+    try (CdcDatabase database = new CdcDatabase()) {
+      if (!hasSlot) {
+        database.dropSlots();
+      }
+      database.write("outbox_write", 1, 1);
+      database.run(
+          "CREATE OR REPLACE FUNCTION outbox_installed_version() RETURNS integer LANGUAGE sql AS 'SELECT 36'");
+
+      try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
+        assertFails(task, "older than V37", "run outboxctl install");
+      }
+      assertThat(database.pending()).containsExactly(1);
+      assertThat(database.has("SELECT 1 FROM pg_replication_slots")).isEqualTo(hasSlot);
     }
   }
 
@@ -66,9 +81,9 @@ class TaskFailuresIT {
       try (RecoveryWatch watch =
           RecoveryWatch.start(outdated, offsets, isRecovered -> restarts.incrementAndGet())) {
         task.pollUntil(() -> offsets.reads.get() >= 2);
-        database.dropSlots();
+        database.run(REVOKE);
         assertThat(restarts).hasValue(0);
-        assertFails(task, "slot \"outbox\" does not exist");
+        assertFails(task, "may not call");
 
         Wait.require("the restart", DrivenCdcTask.TIMEOUT, () -> restarts.get() > 0);
       }
@@ -109,8 +124,9 @@ class TaskFailuresIT {
   }
 
   @Test
-  void should_fail_when_the_slot_is_invalidated() throws Exception {
+  void should_replace_an_invalidated_slot() throws Exception {
     try (CdcDatabase database = new CdcDatabase()) {
+      database.write("outbox_write", 1, 3);
       database.server().set("max_slot_wal_keep_size", "1MB");
       Wait.require(
           "the slot to be invalidated",
@@ -122,7 +138,8 @@ class TaskFailuresIT {
       database.server().set("max_slot_wal_keep_size", "-1");
 
       try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
-        assertFails(task, "invalidated", "slot-recovery.md");
+        database.awaitStreaming(task);
+        assertThat(task.payloads).containsExactly(1, 2, 3);
       }
     }
   }
@@ -143,19 +160,25 @@ class TaskFailuresIT {
   }
 
   @Test
-  void should_fail_and_make_writers_keep_rows_when_the_slot_is_undecodable() throws Exception {
+  void should_replace_an_undecodable_slot() throws Exception {
     try (CdcDatabase database = new CdcDatabase(17)) {
       database.run("DROP PUBLICATION outbox");
       database.write("outbox_write", 1, 5);
-      database.install();
+      database.run(
+          "CREATE PUBLICATION outbox FOR TABLE outbox, outbox_heartbeat WITH (publish = 'insert')");
+      String start = "SELECT restart_lsn FROM pg_replication_slots";
+      String undecodable = database.texts(start).get(0);
 
       try (DrivenCdcTask task = new DrivenCdcTask(database.settings())) {
-        assertFails(task, "is undecodable", "slot-recovery.md");
+        task.pollUntil(() -> !database.texts(start).contains(undecodable));
+        database.awaitStreaming(task);
+        database.write("outbox_write", 6, 10);
+
+        assertThat(task.await(10)).isEqualTo(range(1, 10));
+        assertThat(Files.readString(database.server().logFile()))
+            .contains("publication \"outbox\" does not exist");
+        assertThat(database.status("problem")).isNull();
       }
-      database.write("outbox_write", 6, 10);
-      assertThat(database.status("concat(fallback_rows, ' ', problem)"))
-          .startsWith("10 ")
-          .contains("is undecodable");
     }
   }
 

@@ -14,9 +14,7 @@ import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
 /**
  * Creates change events in Debezium's format for events that Debezium has not read. Such an event
- * comes from one of two sources. One is the direct reader, which decodes the WAL without Debezium.
- * The other is a fallback row, which is an event that was left in the outbox table because no slot
- * could deliver it.
+ * comes from the direct reader, which decodes the WAL without Debezium, or from a table.
  *
  * <p>The change events contain only the fields that the SMTs read. That is enough for the SMTs to
  * produce the same bytes as from Debezium's own change events.
@@ -34,22 +32,6 @@ public final class ChangeEvents {
           .field("table", Schema.STRING_SCHEMA)
           .field("txId", Schema.OPTIONAL_INT64_SCHEMA)
           .field("lsn", Schema.OPTIONAL_INT64_SCHEMA)
-          .build();
-
-  private static final Schema CONTENT =
-      SchemaBuilder.struct()
-          .name("io.debezium.connector.postgresql.Message")
-          .field("prefix", Schema.STRING_SCHEMA)
-          .field("content", Schema.BYTES_SCHEMA)
-          .build();
-
-  private static final Schema MESSAGE =
-      SchemaBuilder.struct()
-          .name("io.debezium.connector.postgresql.MessageValue")
-          .field("message", CONTENT)
-          .field("source", SOURCE)
-          .field("op", Schema.STRING_SCHEMA)
-          .field("ts_ms", Schema.OPTIONAL_INT64_SCHEMA)
           .build();
 
   private static final Schema HEARTBEAT_KEY =
@@ -127,15 +109,9 @@ public final class ChangeEvents {
    * Creates the change event of a row that was read from its table. The row has no position in the
    * slot's stream, so its record gets the position of the previous record as its offset.
    */
-  public SourceRecord fallbackRow(Table table, @Nullable Object[] values, Position previous) {
+  public SourceRecord storedRow(Table table, @Nullable Object[] values, Position previous) {
     return row(
         table, values, source(table.schema, table.name, System.currentTimeMillis()), previous);
-  }
-
-  public SourceRecord message(String prefix, byte[] content, Position position) {
-    Struct message = new CheckedStruct(CONTENT).put("prefix", prefix).put("content", content);
-    Struct change = new Struct(MESSAGE).put("message", message).put("op", "m");
-    return record(topicPrefix + ".message", change, streamed("", "", position), position);
   }
 
   @SuppressWarnings(
@@ -222,8 +198,13 @@ public final class ChangeEvents {
         row.put(columns.get(i), values[i]);
       }
     }
-    return record(
-        table.topic, new Struct(table.envelope).put(after, row).put("op", "c"), source, position);
+    Struct change =
+        new Struct(table.envelope)
+            .put(after, row)
+            .put("op", "c")
+            .put("source", source)
+            .put("ts_ms", System.currentTimeMillis());
+    return new SourceRecord(partition, position, table.topic, table.envelope, change);
   }
 
   private Struct streamed(String schema, String table, Position position) {
@@ -240,10 +221,5 @@ public final class ChangeEvents {
         .put("db", database)
         .put("schema", schema)
         .put("table", table);
-  }
-
-  private SourceRecord record(String topic, Struct change, Struct source, Position position) {
-    change.put("source", source).put("ts_ms", System.currentTimeMillis());
-    return new SourceRecord(partition, position, topic, change.schema(), change);
   }
 }

@@ -1,14 +1,12 @@
 package org.outboxconnect.connect.internal.cdc.change;
 
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.kafka.connect.data.Field;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
@@ -24,34 +22,14 @@ import org.outboxconnect.records.internal.header.SendTimes;
 import org.outboxconnect.relay.internal.engine.Partition;
 import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 import org.outboxconnect.smt.internal.plugin.RecordHeaders;
-import org.outboxconnect.smt.internal.wal.LogicalMessage;
-import org.outboxconnect.smt.internal.wal.MessageRow;
 
 /**
  * Reads an event's properties, such as its size, topic and aggregate, from a change event in
- * Debezium's format. The change event contains either a row or a logical decoding message. No SMT
- * has validated it yet, so it may be malformed.
+ * Debezium's format. No SMT has validated the event yet, so it may be malformed.
  */
 public final class ChangeInspector implements EventInspector {
 
   private static final List<String> SENT_COLUMNS = List.of("aggregate_id", "event_type", "headers");
-
-  /**
-   * Finds the ID and aggregate type at the start of a logical decoding message, without parsing the
-   * rest. The task's {@code ChangeFilter} may already have converted the message to a row, whose
-   * columns this class then reads. This pattern is needed only if the filter has left the message
-   * for the SMT {@code OutboxMessage} to parse.
-   */
-  private static final Pattern MESSAGE_START =
-      Pattern.compile("\\{\"id\":\"([^\"]*)\",\"aggregate_type\":\"([^\"]*)\"");
-
-  private static final int MESSAGE_START_BYTES = 320;
-
-  /**
-   * The bytes that a logical decoding message needs for the event's ID, the JSON member names and
-   * the punctuation. They do not count towards the event's size.
-   */
-  private static final int MESSAGE_FRAME_BYTES = 121;
 
   private static final Pattern NOT_IN_NAMES = Pattern.compile("[^\\w.-]");
   private static final int MAX_NAME = Limits.TOPIC_LENGTH;
@@ -84,12 +62,6 @@ public final class ChangeInspector implements EventInspector {
     Object row = field(record.value(), "after");
     PayloadFormat format = PayloadMarker.inRecord(record.headers());
     Envelope envelope = envelopeOf(record);
-    if (row == null) {
-      return envelope != null
-          ? envelope.size()
-          : format.valueBytes(
-              Math.max(0, EventInspector.sizeOf(content(record)) - MESSAGE_FRAME_BYTES));
-    }
     long size =
         envelope != null
             ? envelope.size()
@@ -118,7 +90,7 @@ public final class ChangeInspector implements EventInspector {
     if (envelope != null) {
       return envelope.topic();
     }
-    String route = text(record, routeColumn, 2);
+    String route = text(record, routeColumn);
     if (route == null) {
       return name(record.topic());
     } else if (topicsByRoute.size() > MAX_CACHED) {
@@ -141,14 +113,8 @@ public final class ChangeInspector implements EventInspector {
   }
 
   private byte @Nullable [] keyOf(SourceRecord record) {
-    Object row = field(record.value(), "after");
-    Object key = row == null ? keyOfMessage(record) : field(row, keyColumn);
-    return key instanceof String text ? text.getBytes(StandardCharsets.UTF_8) : null;
-  }
-
-  private @Nullable String keyOfMessage(SourceRecord record) {
-    return keyColumn.equals("aggregate_id")
-        ? rowOfMessage(record).map(MessageRow::aggregateId).orElse(null)
+    return field(field(record.value(), "after"), keyColumn) instanceof String key
+        ? key.getBytes(StandardCharsets.UTF_8)
         : null;
   }
 
@@ -158,16 +124,7 @@ public final class ChangeInspector implements EventInspector {
       return event.aggregateType() + " " + event.aggregateId();
     }
     Object row = field(record.value(), "after");
-    if (row != null) {
-      return field(row, "aggregate_type") + " " + field(row, "aggregate_id");
-    }
-    return rowOfMessage(record)
-        .map(message -> message.aggregateType() + " " + message.aggregateId())
-        .orElse("");
-  }
-
-  private static Optional<MessageRow> rowOfMessage(SourceRecord record) {
-    return LogicalMessage.forOutbox(record).flatMap(LogicalMessage::row);
+    return row == null ? "" : field(row, "aggregate_type") + " " + field(row, "aggregate_id");
   }
 
   @Override
@@ -210,11 +167,8 @@ public final class ChangeInspector implements EventInspector {
   }
 
   private static @Nullable Envelope parse(SourceRecord record, PayloadFormat format) {
-    return Envelopes.read(
-        format,
-        field(field(record.value(), "after"), "payload") instanceof String payload
-            ? payload
-            : rowOfMessage(record).map(MessageRow::payload).orElse(null));
+    Object payload = field(field(record.value(), "after"), "payload");
+    return Envelopes.read(format, payload instanceof String text ? text : null);
   }
 
   private String topicOf(String route) {
@@ -231,17 +185,12 @@ public final class ChangeInspector implements EventInspector {
    * Whether the record is a test event, which {@code outboxctl} writes to check delivery. Test
    * events are recognized by their special aggregate type. The task skips a test event if the
    * producer may be unable to write to the event's topic.
-   *
-   * <p>A malformed logical decoding message must not be skipped, because it has to reach {@code
-   * OutboxGuard}, the SMT that validates events. So a malformed message never counts as a test
-   * event, even if it has the special aggregate type.
    */
   public static boolean isTestEvent(SourceRecord record) {
     if (record instanceof CdcEvent event) {
       return TopicNaming.TEST_TYPE.equals(event.aggregateType());
     }
-    return TopicNaming.TEST_TYPE.equals(text(record, "aggregate_type", 2))
-        && LogicalMessage.forOutbox(record).map(message -> message.row().isPresent()).orElse(true);
+    return TopicNaming.TEST_TYPE.equals(text(record, "aggregate_type"));
   }
 
   @Override
@@ -253,7 +202,7 @@ public final class ChangeInspector implements EventInspector {
 
   @Override
   public String eventId(SourceRecord record) {
-    Object id = record instanceof CdcEvent event ? event.id() : text(record, "id", 1);
+    Object id = record instanceof CdcEvent event ? event.id() : text(record, "id");
     return id == null ? "none" : name(id.toString());
   }
 
@@ -261,30 +210,14 @@ public final class ChangeInspector implements EventInspector {
   public @Nullable String table(SourceRecord record) {
     if (record instanceof CdcEvent event) {
       return event.outbox();
-    } else if (field(field(record.value(), "message"), "prefix") instanceof String prefix) {
-      return prefix.length() > MAX_NAME ? null : prefix.substring(prefix.indexOf('.') + 1);
     }
     Object source = field(record.value(), "source");
     return field(source, "schema") + "." + field(source, "table");
   }
 
-  private static @Nullable String text(SourceRecord record, String column, int messageGroup) {
+  private static @Nullable String text(SourceRecord record, String column) {
     Object value = field(field(record.value(), "after"), column);
-    if (value != null) {
-      return value.toString();
-    }
-    Object content = content(record);
-    ByteBuffer start =
-        content instanceof ByteBuffer buffer
-            ? buffer.slice()
-            : ByteBuffer.wrap(content instanceof byte[] bytes ? bytes : new byte[0]);
-    start.limit(Math.min(start.limit(), MESSAGE_START_BYTES));
-    Matcher members = MESSAGE_START.matcher(StandardCharsets.ISO_8859_1.decode(start));
-    return members.lookingAt() ? members.group(messageGroup) : null;
-  }
-
-  private static @Nullable Object content(SourceRecord record) {
-    return field(field(record.value(), "message"), "content");
+    return value == null ? null : value.toString();
   }
 
   /** Returns the table that a row's change event comes from, as {@code schema.table}. */
@@ -294,7 +227,11 @@ public final class ChangeInspector implements EventInspector {
   }
 
   public static @Nullable Object field(@Nullable Object value, String name) {
-    return value instanceof Struct struct ? LogicalMessage.fieldOf(struct, name) : null;
+    if (!(value instanceof Struct struct)) {
+      return null;
+    }
+    Field field = struct.schema().field(name);
+    return field == null ? null : struct.get(field);
   }
 
   private static String name(String text) {

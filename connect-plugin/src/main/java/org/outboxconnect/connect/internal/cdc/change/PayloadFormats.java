@@ -1,8 +1,6 @@
 package org.outboxconnect.connect.internal.cdc.change;
 
-import java.nio.charset.StandardCharsets;
 import java.util.Map;
-import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.config.Chain;
@@ -13,8 +11,6 @@ import org.outboxconnect.records.internal.header.CloudEvents;
 import org.outboxconnect.records.internal.header.HeaderSet;
 import org.outboxconnect.records.internal.header.SendTimes;
 import org.outboxconnect.smt.internal.plugin.PayloadMarker;
-import org.outboxconnect.smt.internal.wal.LogicalMessage;
-import org.outboxconnect.smt.internal.wal.MessageRow;
 
 /**
  * Adds internal headers, called notes, to each record before the SMTs get it. There are three
@@ -87,31 +83,8 @@ public final class PayloadFormats {
     }
   }
 
-  /**
-   * Returns the event's column {@code headers}. The callers need that column only for a binary
-   * event or a tombstone. A logical decoding message is therefore parsed only if {@link
-   * #mayHaveMarker} finds that it may be such an event. For any other message, this method returns
-   * null.
-   */
   private static @Nullable String headersOf(SourceRecord record) {
-    if (ChangeInspector.field(record.value(), "after") instanceof Struct row) {
-      return ChangeInspector.field(row, "headers") instanceof String headers ? headers : null;
-    }
-    return LogicalMessage.forOutbox(record)
-        .filter(PayloadFormats::mayHaveMarker)
-        .flatMap(LogicalMessage::row)
-        .map(MessageRow::headers)
-        .orElse(null);
-  }
-
-  /**
-   * Whether a logical decoding message's bytes contain the name of the format marker. The marker is
-   * the header that identifies a binary payload or a tombstone. Searching the bytes is much cheaper
-   * than parsing the message, and the SMT {@code OutboxMessage} has to parse the message later
-   * anyway.
-   */
-  private static boolean mayHaveMarker(LogicalMessage message) {
-    return new String(message.content(), StandardCharsets.ISO_8859_1)
-        .contains(PayloadFormat.MARKER);
+    Object row = ChangeInspector.field(record.value(), "after");
+    return ChangeInspector.field(row, "headers") instanceof String headers ? headers : null;
   }
 }

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
 /**
- * The position of a change in the slot's stream. A change is an inserted row or a logical decoding
- * message.
+ * The position of a change in the slot's stream. A change is an inserted row or, in the one-table
+ * setup, the logical decoding message of a heartbeat.
  *
  * <p>A position is also a map, which serves as the Connect offset of the change's record. The map's
  * entries are created only on demand, because Connect reads the offsets of only a few records. When
@@ -23,18 +23,13 @@ import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
  *
  * <p>An LSN alone does not identify a change, because several changes of a transaction can share an
  * LSN. A row's LSN is the start of its WAL record, and the rows that a {@code COPY} inserts can
- * share one WAL record. A message's LSN is the end of its WAL record, which can also be the start
- * of the next record. One LSN can therefore belong to several rows and to at most one message.
- * PostgreSQL may decode that message before or after the rows. If one counter numbered both the
- * rows and the message, a row's number would depend on that order. A position therefore counts only
- * the rows of its LSN, and separately notes whether the message has been streamed.
+ * share one WAL record. A position therefore also counts the rows of its LSN.
  */
 public final class Position extends AbstractMap<String, Object> {
 
-  public static final String INSERT = "INSERT";
-  public static final String MESSAGE = "MESSAGE";
   public static final Position NONE = of(Map.of());
 
+  private static final String INSERT = "INSERT";
   private static final String LSN = "lsn";
   private static final String COMMIT_LSN = "lsn_commit";
   private static final String TRANSACTION = "txId";
@@ -44,7 +39,6 @@ public final class Position extends AbstractMap<String, Object> {
   private static final String SESSION = "outbox_session";
   private static final String DEBEZIUM_ROW = "lsn_events_processed";
   private static final String OWN_ROW = "outbox_row";
-  private static final String OWN_MESSAGE = "outbox_message";
   private static final String LAST_HELD = "outbox_held.";
 
   /**
@@ -59,7 +53,7 @@ public final class Position extends AbstractMap<String, Object> {
   /**
    * The transaction of a change.
    *
-   * @param id the transaction ID; 0 for a logical decoding message outside a transaction
+   * @param id the transaction ID; 0 for a record that does not come from the slot
    * @param previousCommit an LSN up to which the stream is complete. Every transaction that
    *     committed before that LSN was streamed before this transaction.
    */
@@ -81,12 +75,6 @@ public final class Position extends AbstractMap<String, Object> {
    */
   private final long rows;
 
-  /**
-   * Whether this change is a logical decoding message, or follows a message that has the same LSN
-   * and transaction.
-   */
-  private final boolean hasMessage;
-
   private final @Nullable Origin origin;
   private volatile Map<String, Long> lastHeld = Map.of();
   private volatile Map<String, Long> gap = Map.of();
@@ -98,14 +86,12 @@ public final class Position extends AbstractMap<String, Object> {
       long lsn,
       @Nullable Object type,
       long rows,
-      boolean hasMessage,
       @Nullable Origin origin) {
     this.given = given;
     this.transaction = transaction;
     this.lsn = lsn;
     this.type = type;
     this.rows = rows;
-    this.hasMessage = hasMessage;
     this.origin = origin;
   }
 
@@ -117,18 +103,12 @@ public final class Position extends AbstractMap<String, Object> {
         number(offset, LSN),
         offset.get(TYPE),
         number(offset, OWN_ROW),
-        MESSAGE.equals(offset.get(TYPE)) || Boolean.TRUE.equals(offset.get(OWN_MESSAGE)),
         null);
   }
 
   /** The position of a record that a stream has returned. */
   public static Position of(SourceRecord record) {
     return (Position) record.sourceOffset();
-  }
-
-  /** The position after a transaction, whose commit record ends at {@code endLsn}. */
-  public static Position endOf(long transactionId, long commitMicros, long endLsn) {
-    return of(Map.of(TRANSACTION, transactionId, MICROS, commitMicros, COMMIT_LSN, endLsn));
   }
 
   /**
@@ -139,9 +119,9 @@ public final class Position extends AbstractMap<String, Object> {
     return next(offset, transactionOf(offset), number(offset, LSN), offset.get(TYPE), reader);
   }
 
-  /** The position of the stream's next change, an {@link #INSERT} or a {@link #MESSAGE}. */
-  public Position next(Transaction within, long changeLsn, String changeType, Origin reader) {
-    return next(Map.of(), within, changeLsn, changeType, reader);
+  /** The position of the stream's next insert. */
+  public Position next(Transaction within, long changeLsn, Origin reader) {
+    return next(Map.of(), within, changeLsn, INSERT, reader);
   }
 
   /**
@@ -161,7 +141,6 @@ public final class Position extends AbstractMap<String, Object> {
         changeLsn,
         changeType,
         (sharesLsn ? rows : 0) + (INSERT.equals(changeType) ? 1 : 0),
-        MESSAGE.equals(changeType) || (sharesLsn && hasMessage),
         reader);
   }
 
@@ -170,7 +149,7 @@ public final class Position extends AbstractMap<String, Object> {
    * confirmed to the slot: the copy's {@link #commitLsn} is at least the origin's start LSN.
    */
   public Position from(Origin reader) {
-    return new Position(given, transaction, lsn, type, rows, hasMessage, reader);
+    return new Position(given, transaction, lsn, type, rows, reader);
   }
 
   private static Transaction transactionOf(Map<String, ?> offset) {
@@ -208,7 +187,7 @@ public final class Position extends AbstractMap<String, Object> {
 
   /** Identifies the change with a string that is the same whenever the slot redelivers it. */
   public String identity() {
-    return transaction.id + "/" + lsn + "/" + (MESSAGE.equals(type) ? 0 : rows);
+    return transaction.id + "/" + lsn + "/" + rows;
   }
 
   /**
@@ -221,12 +200,7 @@ public final class Position extends AbstractMap<String, Object> {
       return false;
     } else if (lsn != later.lsn) {
       return lsn < later.lsn;
-    } else if (MESSAGE.equals(type)) {
-      // This change is a message, and has the same LSN as "later". It is covered if "later" notes
-      // that the message of that LSN has been streamed. An offset that another release of this
-      // connector has written may lack that note. The message is then sent again as a duplicate.
-      return later.hasMessage;
-    } else if (later.rows > 0 || later.hasMessage) {
+    } else if (later.rows > 0) {
       return rows <= later.rows;
     }
     // The later offset was written by Debezium's own connector. Older versions of Debezium do not
@@ -274,6 +248,11 @@ public final class Position extends AbstractMap<String, Object> {
   /** The sequence number that {@link #relyOnHeld} has noted for an installation, or 0. */
   public long lastHeld(String installation) {
     return number(this, LAST_HELD + installation);
+  }
+
+  /** Whether the change is a logical decoding message, such as a one-table setup's heartbeat. */
+  public boolean isMessage() {
+    return "MESSAGE".equals(type);
   }
 
   public boolean isFromDebezium() {
@@ -343,9 +322,6 @@ public final class Position extends AbstractMap<String, Object> {
     }
     if (rows > 0) {
       offset.put(OWN_ROW, rows);
-    }
-    if (hasMessage) {
-      offset.put(OWN_MESSAGE, true);
     }
     lastHeld.forEach((installation, sequence) -> offset.put(LAST_HELD + installation, sequence));
     offset.putAll(gap);

@@ -44,7 +44,6 @@ public final class CdcConfig {
   private static final String BATCH_RECORDS = "max.batch.size";
   private static final String BATCH_BYTES = "max.queue.size.in.bytes";
   private static final long MAX_BATCH_BYTES = 16 << 20;
-  private static final String PROBES = "probes.enabled";
   private static final String PORT = "database.port";
   private static final String TOPIC_PREFIX = "topic.prefix";
   private static final Object REQUIRED = ConfigDef.NO_DEFAULT_VALUE;
@@ -91,7 +90,7 @@ public final class CdcConfig {
         null,
         null,
         "Password of that role. A [token login](../guides/security.md#token-logins) uses `driver.*` keys instead.");
-    database.add(SLOT, ConfigDef.Type.STRING, "outbox", text, "Replication slot. It must exist.");
+    database.add(SLOT, ConfigDef.Type.STRING, "outbox", text, "Replication slot. In the one-table setup, it must exist. In the full installation, the connector recreates a lost one.");
     database.add(
         PUBLICATION,
         ConfigDef.Type.STRING,
@@ -119,7 +118,7 @@ public final class CdcConfig {
         ConfigDef.Type.INT,
         5_000,
         Range.atLeast(100),
-        "How often the connector repeats its checks and writes a heartbeat. A value above 10000 counts as 10000, because the status, the alerts and the safety copies measure the delay by heartbeats.");
+        "How often the connector repeats its checks and writes a heartbeat. A value above 10000 counts as 10000, because the status and the alerts measure the delay by heartbeats.");
     tuning.add(
         STATUS_INTERVAL,
         ConfigDef.Type.INT,
@@ -138,12 +137,6 @@ public final class CdcConfig {
         true,
         null,
         "Whether to use the fast path where it is available.");
-    tuning.add(
-        PROBES,
-        ConfigDef.Type.BOOLEAN,
-        true,
-        null,
-        "Whether to check with probe rows that the slot carries the rows of each outbox. Turn it off if another program reads the outbox from the WAL and cannot ignore them.");
     tuning.add(ChainProbe.ENABLED_KEY, ConfigDef.Type.BOOLEAN, true, null, ChainProbe.ENABLED_DOC);
     tuning.add(
         "poll.interval.ms",
@@ -178,7 +171,7 @@ public final class CdcConfig {
   public static ConfigDef oneTableDefinition() {
     ConfigDef keys = new ConfigDef();
     Set<String> omitted = new HashSet<>(SendTimes.addTo(new ConfigDef()).names());
-    omitted.addAll(List.of(READER, PROBES, ChainProbe.ENABLED_KEY));
+    omitted.addAll(List.of(READER, ChainProbe.ENABLED_KEY));
     definition().configKeys().values().stream()
         .filter(key -> !omitted.contains(key.name))
         .forEach(keys::define);
@@ -332,44 +325,12 @@ public final class CdcConfig {
     return Duration.ofMillis(Math.min(500, heartbeatInterval().toMillis() / 4));
   }
 
-  /**
-   * Returns how old the relay's <i>acknowledged time</i> can become while the relay is healthy. The
-   * acknowledged time is the commit time up to which Kafka has acknowledged every record. Each
-   * heartbeat stores that time in the database.
-   *
-   * <p>The database uses the returned age to recognize a stalled relay. During a stall, writers
-   * also store each event in a table, so that the event survives a loss of the slot. By default,
-   * they do not start doing so until the acknowledged time is older than the returned age.
-   *
-   * <p>The result is two heartbeat intervals plus 5 seconds, because the acknowledged time becomes
-   * two intervals old even if the relay is healthy. Suppose that the relay writes heartbeat A. The
-   * relay reads A back from the slot, and Kafka acknowledges the records up to A. One interval
-   * after A, heartbeat B stores A's commit time as the acknowledged time. That value stays in the
-   * database for a second interval, until heartbeat C replaces it.
-   */
-  public Duration healthyAge() {
-    Duration age = heartbeatInterval().multipliedBy(2).plusSeconds(5);
-    if (!given().getOrDefault("transaction.boundary", "").strip().equalsIgnoreCase("interval")) {
-      return age;
-    }
-    // With transaction.boundary=interval, records are acknowledged only when their Kafka
-    // transaction commits, so add the duration of such a transaction. That duration defaults to the
-    // worker's offset.flush.interval.ms. A task cannot see the worker's settings, so assume
-    // Connect's default of 60 seconds.
-    String millis = given().getOrDefault("transaction.boundary.interval.ms", "").strip();
-    return age.plusMillis(millis.matches("\\d{1,10}") ? Long.parseLong(millis) : 60_000);
-  }
-
   public SendTimes sendTimes() {
     return SendTimes.of(parsed);
   }
 
   public boolean wantsFastPath() {
     return parsed.getBoolean(FAST_PATH);
-  }
-
-  public boolean wantsProbes() {
-    return parsed.getBoolean(PROBES);
   }
 
   public boolean requiresExactlyOnce() {

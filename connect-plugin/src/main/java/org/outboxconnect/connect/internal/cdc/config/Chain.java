@@ -15,38 +15,20 @@ import org.outboxconnect.records.internal.header.HeaderSelection;
 public final class Chain {
 
   private static final String KEY = "transforms";
-  private static final String MESSAGE = "OutboxMessage";
-  private static final List<String> OWN_MESSAGE =
-      List.of(MESSAGE, "org.outboxconnect.smt." + MESSAGE);
   private static final String HEADERS = "OutboxHeaders";
   private static final String ROUTER = Plugin.ROUTER;
   private static final String GUARD = "OutboxGuard";
   private static final String RECORD = "OutboxRecord";
-  private static final List<String> ORDER = List.of(MESSAGE, GUARD, HEADERS, ROUTER, RECORD);
+  private static final List<String> ORDER = List.of(GUARD, HEADERS, ROUTER, RECORD);
 
   private final ConnectorModel connector;
   private final List<Plugin> smts;
 
   public Chain(Map<String, String> settings) {
     this.connector = new ConnectorModel(settings);
-    this.smts = connector.transforms();
-  }
-
-  public boolean readsMessages() {
-    return smts.stream().anyMatch(smt -> smt.type().equals(MESSAGE));
-  }
-
-  /**
-   * Whether the task has to pass logical decoding messages to the SMTs unconverted. The SMT {@code
-   * OutboxMessage} converts such a message to an outbox row. The task normally does that conversion
-   * itself, before the SMTs run, so that the message is parsed only once. The task must not do so
-   * if another SMT or a predicate comes before {@code OutboxMessage}, because that SMT or predicate
-   * would then see a row instead of the message.
-   */
-  public boolean needsRawMessages() {
-    return readsMessages()
-        && !(OWN_MESSAGE.contains(smts.get(0).setting("type", ""))
-            && smts.get(0).setting("predicate", "").isEmpty());
+    // OutboxMessage changes no record, so its place in the chain does not matter.
+    this.smts =
+        connector.transforms().stream().filter(smt -> !smt.type().equals("OutboxMessage")).toList();
   }
 
   /**
@@ -85,12 +67,12 @@ public final class Chain {
       }
       reached = Math.max(reached, stage);
       if (smt.predicate().type().equals("IsOutboxInsert")
-          && smt.setting("negate", "").equalsIgnoreCase("true") != smt.type().equals(MESSAGE)) {
+          && smt.setting("negate", "").equalsIgnoreCase("true")) {
         problems.add(
             new Problem(
                 smt.key("predicate"),
                 "with this predicate, [%s] is skipped for events".formatted(smt.alias()),
-                "remove negate, and give OutboxMessage no predicate"));
+                "remove negate"));
       }
     }
     problems.addAll(explicitTopicProblems());

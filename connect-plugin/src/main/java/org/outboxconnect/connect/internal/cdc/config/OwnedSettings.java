@@ -51,11 +51,10 @@ public final class OwnedSettings {
   private static final Pattern IGNORED =
       Pattern.compile(
           "(table|schema)\\.(in|ex)clude\\.list|guardrail\\..*|heartbeat\\.action\\.query"
-              + "|message\\.prefix\\.exclude\\.list|offset\\.mismatch\\.strategy|flush\\.lsn\\.source"
+              + "|message\\.prefix\\.(in|ex)clude\\.list|offset\\.mismatch\\.strategy|flush\\.lsn\\.source"
               + "|errors\\.max\\.retries");
   private static final Pattern ALTERS_COLUMNS =
       Pattern.compile("column\\.((in|ex)clude\\.list|mask\\..*|truncate\\..*)");
-  private static final String MESSAGE_PREFIXES = "message.prefix.include.list";
 
   private OwnedSettings() {}
 
@@ -86,10 +85,10 @@ public final class OwnedSettings {
         "connector.class",
         CdcConfig.DEBEZIUM_CONNECTOR); // Debezium selects its service providers by this class name.
     if (isOneTable) {
-      settings.put(MESSAGE_PREFIXES, OneTable.HEARTBEAT_PREFIX);
+      settings.put("message.prefix.include.list", OneTable.HEARTBEAT_PREFIX);
     } else {
-      settings.merge(
-          MESSAGE_PREFIXES, "outbox\\..*", (own, ours) -> own.isBlank() ? ours : own + "," + ours);
+      // Without (?s), a prefix that contains a line break would get through.
+      settings.put("message.prefix.exclude.list", "(?s).*");
     }
     // Turn Debezium's own heartbeats off. Connect would store their offsets, and those offsets name
     // no transaction. The task could not verify such an offset before resuming at it, because the

@@ -116,6 +116,11 @@ public record Problem(String key, String cause, String remedy) {
     return new Problem(CdcConfig.HOST, cause, "check the address and the server's log");
   }
 
+  /** Whether the problem is one of the slot or the publication, and not of the tables. */
+  public boolean concernsStream() {
+    return key.equals(CdcConfig.SLOT) || key.equals(CdcConfig.PUBLICATION);
+  }
+
   public String text() {
     return "%s: %s. [Hint: %s]".formatted(key, cause, remedy);
   }
@@ -128,16 +133,8 @@ public record Problem(String key, String cause, String remedy) {
   public static final class Blocked extends ConnectException {
     private static final long serialVersionUID = 1;
 
-    private final String key;
-
     public Blocked(Problem problem) {
       super("Cannot relay the outbox. " + problem.text());
-      this.key = problem.key;
-    }
-
-    /** Whether the problem is one of the slot or the publication, and not of the tables. */
-    public boolean concernsStream() {
-      return key.equals(CdcConfig.SLOT) || key.equals(CdcConfig.PUBLICATION);
     }
   }
 }

@@ -24,7 +24,6 @@ import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.store.Catalog;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
-import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
 /**
  * Converts between a change event and the columns that {@code outbox_held} stores for it. A change
@@ -47,13 +46,6 @@ final class HeldColumns {
   HeldColumns(Catalog catalog, CdcConfig config) {
     this.catalog = catalog;
     this.events = new ChangeEvents(config);
-  }
-
-  static HeldStore.Columns of(LogicalMessage message) {
-    return new HeldStore.Columns(
-        List.of("prefix", "content"),
-        List.of(ColumnType.TEXT.name(), ColumnType.BYTEA.name()),
-        new ArrayList<>(List.of(message.prefix(), ColumnType.textOf(message.content()))));
   }
 
   HeldStore.Columns of(Struct row) {
@@ -100,7 +92,7 @@ final class HeldColumns {
         values[i] = text == null ? null : type.parse(text);
       }
     }
-    return events.fallbackRow(
+    return events.storedRow(
         table(new Definition(schema, table, new Layout(row.names(), row.types()), others)),
         values,
         previous);

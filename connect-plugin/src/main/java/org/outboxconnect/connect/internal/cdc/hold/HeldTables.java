@@ -164,7 +164,7 @@ final class HeldTables {
   /** Chooses the table for the first held event of an aggregate. */
   HeldTable tableFor(HeldStore.NewRow row) {
     String installation =
-        installationOfOutbox.getOrDefault(String.valueOf(row.table()), anyInstallation());
+        installationOfOutbox.getOrDefault(row.table(), anyInstallation());
     return requireNonNull(byInstallation.get(installation)).table;
   }
 

@@ -10,7 +10,6 @@ import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.read.Records;
-import org.outboxconnect.connect.internal.cdc.read.SentFlags;
 import org.outboxconnect.connect.internal.cdc.store.Baseline;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
@@ -91,25 +90,11 @@ public final class Holding {
    */
   private record AwaitingStandbys(long storedLsn, Sorter.Sorted batch) implements State {}
 
-  /**
-   * The rest of a batch waits until Kafka has acknowledged every earlier record. These records are
-   * <i>unsorted</i>: the {@link Sorter} has not yet divided them into records to send and events to
-   * hold.
-   *
-   * <p>The first of these records has to be held, but storing an event while another is in flight
-   * can leave the table in the wrong order after a crash. Redelivery by the slot normally corrects
-   * that order, as the class comment shows. That correction does not work for a <i>fallback
-   * row</i>, which is an event that was left in the outbox table because no slot could deliver it.
-   * The sorter therefore waits if the event to store or the event in flight may be a fallback row.
-   */
-  private record AwaitingAcknowledgments(List<SourceRecord> unsorted) implements State {}
-
   private static final State READY = new Ready();
 
   private final SlotStore slot;
   private final String slotName;
   private final Parking parking;
-  private final SentFlags flags;
   private final Ticker ticker;
   private final HeldTables tables;
   private final Sorter sorter;
@@ -146,14 +131,12 @@ public final class Holding {
       CdcConfig config,
       String session,
       Parking parking,
-      SentFlags flags,
       Ticker ticker)
       throws SQLException {
     HeldColumns columns = new HeldColumns(store.catalog(), config);
     this.slot = store.slot();
     this.slotName = config.slot();
     this.parking = parking;
-    this.flags = flags;
     this.ticker = ticker;
     this.tables = new HeldTables(store, session, columns, parking, ticker);
     this.sorter = new Sorter(tables, columns, parking);
@@ -193,8 +176,6 @@ public final class Holding {
     tables.refresh(findings);
     if (state instanceof AwaitingStandbys waiting) {
       return awaitStandbys(waiting);
-    } else if (state instanceof AwaitingAcknowledgments waiting) {
-      return awaitAcknowledgments() ? sort(waiting.unsorted) : List.of();
     }
     Optional<Release> pass = tables.passInProgress();
     if (pass.isPresent() && hasCaughtUp && isReleaseTurn()) {
@@ -216,7 +197,7 @@ public final class Holding {
   }
 
   /** Takes the receipt for the records that {@link #next} has returned. */
-  public void sent(Receipt receipt, Records source) {
+  public void sent(Receipt receipt) {
     if (state instanceof PageUnsent page) {
       state = new Releasing(page.release);
     }
@@ -226,15 +207,6 @@ public final class Holding {
     if (!receipt.isEmpty()) {
       lastReceipt = receipt;
     }
-    boolean hasPendingRecords =
-        state instanceof AwaitingStandbys || state instanceof AwaitingAcknowledgments;
-    if (!hasPendingRecords) {
-      source.sent(receipt);
-    }
-  }
-
-  private boolean awaitAcknowledgments() throws InterruptedException {
-    return lastReceipt.await(ticker.blockFor(WAIT_MILLIS));
   }
 
   private boolean isReleaseTurn() {
@@ -262,7 +234,7 @@ public final class Holding {
 
   private List<SourceRecord> sort(List<SourceRecord> records)
       throws SQLException, InterruptedException {
-    Sorter.Sorted batch = sorter.sort(records, lastReceipt.isAcknowledged(), !hasCaughtUp);
+    Sorter.Sorted batch = sorter.sort(records, !hasCaughtUp);
     if (!batch.hasStored()) {
       return handOver(batch);
     }
@@ -293,8 +265,7 @@ public final class Holding {
    * stored events of the batch would survive a failover.
    */
   private List<SourceRecord> handOver(Sorter.Sorted batch) {
-    state = batch.unsorted().isEmpty() ? READY : new AwaitingAcknowledgments(batch.unsorted());
-    batch.storedFlags().forEach(flags::addHeld);
+    state = READY;
     hasCaughtUp = hasCaughtUp || batch.sendable().stream().anyMatch(this::isNewHeartbeat);
     return batch.sendable();
   }

@@ -44,6 +44,9 @@ final class Release {
     AT_LAST_PAGE
   }
 
+  /** Keeps a malformed logical decoding message parked. Only an earlier release has stored one. */
+  private static final Decision.Hold MALFORMED_MESSAGE = Decision.park("message", "");
+
   record Sent(long sequence, SourceRecord record, String topic) {}
 
   final HeldTable table;
@@ -173,7 +176,7 @@ final class Release {
     if (stored == null) {
       return Optional.empty();
     }
-    Decision.Hold hold = Triage.NO_EVENT;
+    Decision.Hold hold = MALFORMED_MESSAGE;
     String topic = row.topic();
     if (stored.isEvent()) {
       String id = "unknown";

@@ -10,12 +10,9 @@ import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
-import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
-import org.outboxconnect.connect.internal.cdc.change.Flag;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.change.RowKey;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
-import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
 /**
  * Divides a batch of records into those that can be sent and those that have to wait. It stores the
@@ -35,41 +32,22 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
  *       table, so the order is correct again; see {@link Holding}.
  * </ol>
  *
- * <p>The correction in step 3 depends on redelivery by the slot. A <i>fallback row</i> is an event
- * that the task reads from the outbox table, because the slot cannot deliver it. A fallback row is
- * never redelivered by the slot, so nothing could correct a wrong order that involves such a row.
- * This class therefore follows two rules:
- *
- * <ul>
- *   <li>While a fallback row may be in flight, no event is stored.
- *   <li>While any record is in flight, no fallback row is stored.
- * </ul>
- *
- * <p>If a rule forbids storing an event, that event and the rest of the batch are returned
- * unsorted. The caller passes them in again when Kafka has acknowledged all earlier records.
+ * <p>No slot redelivers an event that was read from the outbox table. {@link Holding} sorts such
+ * events by the positions of their rows instead.
  */
 final class Sorter {
 
   /**
-   * The parts of a batch.
+   * The result of dividing a batch.
    *
    * @param hasStored whether any event was stored
-   * @param storedFlags the flags of the fallback rows that were stored. A flag is the entry in
-   *     {@code outbox_fallback} that marks an outbox row as a fallback row
-   * @param unsorted the remaining records of the batch, which can be sorted only when all earlier
-   *     records are acknowledged
    */
-  record Sorted(
-      List<SourceRecord> sendable,
-      boolean hasStored,
-      List<Flag> storedFlags,
-      List<SourceRecord> unsorted) {}
+  record Sorted(List<SourceRecord> sendable, boolean hasStored) {}
 
   private final HeldTables tables;
   private final HeldColumns columns;
   private final Parking parking;
   private final Triage triage;
-  private boolean mayHaveFallbackRowInFlight;
 
   Sorter(HeldTables tables, HeldColumns columns, Parking parking) {
     this.tables = tables;
@@ -81,16 +59,11 @@ final class Sorter {
   /**
    * Divides a batch into its parts, and stores the events that have to wait as held events.
    *
-   * @param isAllAcknowledged whether no earlier record is in flight
    * @param isPassAhead whether the session is still catching up. A session is one connection to the
    *     slot. It has caught up when it has read everything that earlier sessions can have read, and
    *     only then does it begin to send held events
    */
-  Sorted sort(List<SourceRecord> records, boolean isAllAcknowledged, boolean isPassAhead)
-      throws SQLException {
-    if (isAllAcknowledged) {
-      mayHaveFallbackRowInFlight = false;
-    }
+  Sorted sort(List<SourceRecord> records, boolean isPassAhead) throws SQLException {
     List<Triage.@Nullable Event> events = new ArrayList<>(records.size());
     records.forEach(record -> events.add(triage.eventOf(record)));
     Map<Long, HeldTable> heldAggregates = tables.heldAmong(events);
@@ -101,11 +74,8 @@ final class Sorter {
         isPassAhead ? tables.discardsOf(events) : Map.of();
     Map<HeldTable, List<HeldStore.NewRow>> rows = new LinkedHashMap<>();
     List<SourceRecord> sendable = new ArrayList<>(records.size());
-    List<Flag> storedFlags = new ArrayList<>();
-    int next = 0;
-    for (; next < records.size(); next++) {
-      SourceRecord record = records.get(next);
-      Triage.Event event = events.get(next);
+    for (int i = 0; i < records.size(); i++) {
+      Triage.Event event = events.get(i);
       // Omit a discarded event here only if its aggregate has no held events. The reason is that an
       // operator can also correct a held event. The original version then counts as discarded, so
       // that it is never published, while the corrected version stays in the table. When the slot
@@ -119,26 +89,17 @@ final class Sorter {
         parking.reportOmitted(event.id());
       } else if (event != null
           && decide(event, heldAggregates, isPassAhead) instanceof Decision.Hold hold) {
-        boolean isNothingInFlight = isAllAcknowledged && sendable.isEmpty();
-        if (mayHaveFallbackRowInFlight || (event.isFallbackRow() && !isNothingInFlight)) {
-          break;
-        }
         HeldStore.NewRow row = rowOf(event, hold);
         HeldTable table =
             heldAggregates.computeIfAbsent(row.aggregate(), first -> tables.tableFor(row));
         rows.computeIfAbsent(table, first -> new ArrayList<>()).add(row);
         parking.report(row.id(), row.topic(), hold);
-        if (record instanceof Flag.FlaggedRecord flagged) {
-          storedFlags.add(flagged.flag);
-        }
       } else {
-        sendable.add(record);
-        mayHaveFallbackRowInFlight |= record instanceof Flag.FlaggedRecord;
+        sendable.add(records.get(i));
       }
     }
     store(rows);
-    return new Sorted(
-        sendable, !rows.isEmpty(), storedFlags, List.copyOf(records.subList(next, records.size())));
+    return new Sorted(sendable, !rows.isEmpty());
   }
 
   private static boolean isDiscarded(
@@ -146,12 +107,7 @@ final class Sorter {
     return !discards.isEmpty()
         && !event.isFromTable()
         && discards.getOrDefault(UUID.fromString(event.id()), List.of()).stream()
-            .anyMatch(discard -> discard.covers(event.position().lsn(), tableOf(event)));
-  }
-
-  /** The table of an event that is a row, or null for a logical decoding message. */
-  private static @Nullable String tableOf(Triage.Event event) {
-    return event.row() == null ? null : ChangeInspector.tableOf((Struct) event.change().value());
+            .anyMatch(discard -> discard.covers(event.position().lsn(), event.table()));
   }
 
   private Decision decide(
@@ -175,7 +131,7 @@ final class Sorter {
    * Parks an event that has caused the task to fail. A parked event stays in the table of held
    * events until it is retried or discarded.
    *
-   * <p>The given event comes from the slot's stream or is a fallback row, and was not sent from the
+   * <p>The given event comes from the slot's stream or from its outbox, and was not sent from the
    * table of held events. This method therefore adds the event to that table before it marks the
    * event as parked.
    */
@@ -191,24 +147,15 @@ final class Sorter {
     RowKey key = CdcEvent.rowKeyOf(event.record());
     Position position = event.isFromTable() ? Position.NONE : event.position();
     long commitMicros = position.transactionId() == 0 ? 0 : position.commitMicros();
-    String topic = "";
-    HeldStore.Columns stored;
-    if (event.row() == null) {
-      stored = HeldColumns.of(LogicalMessage.forOutbox(event.change()).orElseThrow());
-    } else {
-      Struct change = (Struct) event.change().value();
-      topic = triage.topicOf(event);
-      stored = columns.of(change.getStruct("after"));
-    }
     return new HeldStore.NewRow(
         event.id(),
-        tableOf(event),
+        event.table(),
         position.lsn(),
         key == null ? null : key.position(),
         commitMicros,
         event.aggregateHash(),
-        topic,
+        triage.topicOf(event),
         hold.reason(),
-        stored);
+        columns.of(((Struct) event.record().value()).getStruct("after")));
   }
 }

@@ -5,16 +5,15 @@ import static org.outboxconnect.records.internal.row.Column.AGGREGATE_TYPE;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
-import org.outboxconnect.connect.internal.cdc.change.Flag;
 import org.outboxconnect.connect.internal.cdc.change.PayloadFormats;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.store.HeldState;
@@ -22,16 +21,13 @@ import org.outboxconnect.connect.internal.delivery.TopicWatch;
 import org.outboxconnect.contract.internal.TopicNaming;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.records.internal.guard.RowRules;
-import org.outboxconnect.records.internal.guard.Rule;
 import org.outboxconnect.records.internal.guard.RuleSettings;
 import org.outboxconnect.records.internal.guard.Violation;
 import org.outboxconnect.smt.OutboxGuard;
-import org.outboxconnect.smt.OutboxMessage;
 import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 import org.outboxconnect.smt.internal.plugin.RecordHeaders;
 import org.outboxconnect.smt.internal.row.CapturedRow;
 import org.outboxconnect.smt.internal.row.OutboxTables;
-import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
 /**
  * Decides whether an event can be sent now, or has to be held. To <i>hold</i> an event is to store
@@ -44,16 +40,8 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
  */
 public final class Triage {
 
-  /**
-   * An event, or a logical decoding message that is addressed to an outbox but is not a valid
-   * event.
-   *
-   * @param record the record as the SMTs will receive it
-   * @param change the same record in the form of an insert into an outbox table. A logical decoding
-   *     message is converted to that form if it is a valid event.
-   * @param row the inserted row; null for a logical decoding message that is not a valid event
-   */
-  record Event(SourceRecord record, SourceRecord change, @Nullable CapturedRow row) {
+  /** The record of an event, as the SMTs will receive it, and the row that it contains. */
+  record Event(SourceRecord record, CapturedRow row) {
 
     /**
      * Hashes the aggregate's type and ID, with FNV-1a followed by a step that mixes the bits. The
@@ -61,8 +49,7 @@ public final class Triage {
      */
     long aggregateHash() {
       long hash = 0xcbf29ce484222325L;
-      String text =
-          row == null ? id() : row.textIfAny(AGGREGATE_TYPE) + " " + row.textIfAny(AGGREGATE_ID);
+      String text = row.textIfAny(AGGREGATE_TYPE) + " " + row.textIfAny(AGGREGATE_ID);
       for (int i = 0; i < text.length(); i++) {
         hash = (hash ^ text.charAt(i)) * 0x100000001b3L;
       }
@@ -75,7 +62,7 @@ public final class Triage {
      * time that the slot redelivers it.
      */
     String id() {
-      return row != null && UUID_TEXT.matcher(row.id()).matches()
+      return UUID_TEXT.matcher(row.id()).matches()
           ? row.id()
           : UUID.nameUUIDFromBytes(position().identity().getBytes(StandardCharsets.UTF_8))
               .toString();
@@ -85,21 +72,16 @@ public final class Triage {
       return Position.of(record);
     }
 
-    boolean isFallbackRow() {
-      return record instanceof Flag.FlaggedRecord;
-    }
-
     /** Whether the event was read from the outbox table, and so has no position in the slot. */
     boolean isFromTable() {
-      return isFallbackRow()
-          || (record instanceof CdcEvent event && event.source() == CdcEvent.Source.TABLE);
+      return record instanceof CdcEvent event && event.source() == CdcEvent.Source.TABLE;
+    }
+
+    /** The event's outbox, as {@code schema.table}. */
+    String table() {
+      return ChangeInspector.tableOf((Struct) record.value());
     }
   }
-
-  static final Decision.Hold NO_EVENT =
-      Decision.park(
-          new Violation(
-              Rule.MESSAGE, "The message is not an event in the format of outbox_emit", ""));
 
   private static final Pattern UUID_TEXT =
       Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
@@ -109,7 +91,6 @@ public final class Triage {
   private final ChangeInspector inspector;
   private final PayloadFormats formats;
   private final OutboxTables tables = new OutboxTables();
-  private final OutboxMessage<SourceRecord> messageToRow = new OutboxMessage<>();
 
   /**
    * The topics whose records Kafka has refused repeatedly. All events of such a topic wait behind
@@ -150,20 +131,13 @@ public final class Triage {
     }
   }
 
-  /** Returns the record's event, or null for a heartbeat or another application's message. */
+  /** Returns the record's event, or null if it has none, as a heartbeat does. */
   @Nullable Event eventOf(SourceRecord record) {
-    Optional<CapturedRow> row = tables.insertedBy(record);
-    if (row.isPresent()) {
-      return new Event(record, record, row.get());
-    } else if (LogicalMessage.forOutbox(record).isEmpty()) {
-      return null;
-    }
-    SourceRecord change = messageToRow.apply(record);
-    return new Event(record, change, tables.insertedBy(change).orElse(null));
+    return tables.insertedBy(record).map(row -> new Event(record, row)).orElse(null);
   }
 
   String topicOf(Event event) {
-    return inspector.topic(event.change);
+    return inspector.topic(event.record);
   }
 
   /** Decides whether to send or hold an event, assuming that its aggregate has no held events. */
@@ -175,7 +149,7 @@ public final class Triage {
   }
 
   private static boolean isTestEvent(Event event) {
-    return event.row != null && TopicNaming.TEST_TYPE.equals(event.row.textIfAny(AGGREGATE_TYPE));
+    return TopicNaming.TEST_TYPE.equals(event.row.textIfAny(AGGREGATE_TYPE));
   }
 
   /**
@@ -187,12 +161,10 @@ public final class Triage {
    * topic would wait forever. Use this method for any event that may be B or such an earlier event.
    */
   Decision decideDespiteHeldTopic(Event event) {
-    if (event.row == null) {
-      return NO_EVENT;
-    } else if (!formats.isCarried(event.change)) {
+    if (!formats.isCarried(event.record)) {
       return Decision.park(Violation.NOT_CARRIED);
     }
-    var headers = event.change.headers();
+    var headers = event.record.headers();
     Violation violation =
         rules.brokenBy(event.row, PayloadMarker.inRecord(headers), new RecordHeaders(headers));
     if (violation != null) {
@@ -202,7 +174,7 @@ public final class Triage {
       // the topic is unavailable, the task later skips the event and reports that it did so.
       return Decision.SEND;
     }
-    return switch (topics.access(topicOf(event)).accessFor(event.change, inspector)) {
+    return switch (topics.access(topicOf(event)).accessFor(event.record, inspector)) {
       case DENIED ->
           Decision.awaitTopic(
               HeldState.TOPIC_DENIED,

@@ -63,7 +63,7 @@ final class MissedRows {
     this.slot = store.slot();
     this.known = known;
     this.ticker = ticker;
-    this.scan = new PendingScan(this.store, baseline.outbox(), baseline.historyUntil());
+    this.scan = new PendingScan(this.store, baseline.outbox(), baseline.position());
     this.nextFullSweepNanos = ticker.nanos() + FULL_SWEEP_NANOS;
   }
 
@@ -98,8 +98,7 @@ final class MissedRows {
       return;
     }
     expect(scan.next(Long.MAX_VALUE, known));
-    boolean hasHistory = baseline.historyUntil() > baseline.position();
-    if (isTableRead && !hasHistory && ticker.nanos() - nextFullSweepNanos >= 0) {
+    if (isTableRead && ticker.nanos() - nextFullSweepNanos >= 0) {
       PendingStore.Page page =
           store.page(
               baseline.outbox(),

@@ -19,7 +19,8 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  * positions, as under the polling relay.
  *
  * <p>A heartbeat record follows the end of a pass, once per interval. It shows that the session has
- * caught up, and its acknowledgment shows that Kafka works. The offsets cover no change of a slot.
+ * caught up, and its acknowledgment shows that Kafka works. Its time is the server's time at the
+ * start of that pass. The offsets cover no change of a slot.
  */
 public final class TableOnly implements Records {
 
@@ -34,13 +35,18 @@ public final class TableOnly implements Records {
   private final Ticker ticker;
   private long nextHeartbeatNanos;
   private boolean hasFoundRows = true;
+  private Position previous = Position.NONE;
+
+  /** The server's time at the start of the current pass, or 0 if no heartbeat will follow it. */
+  private long passStartMicros;
 
   public TableOnly(
       List<Baseline> baselines,
       CdcStore store,
       UnsettledRows unsettled,
       CdcConfig config,
-      Ticker ticker) {
+      Ticker ticker)
+      throws SQLException {
     this.baselines = baselines;
     this.pass = new TablePass(baselines, store, unsettled, ticker);
     this.slot = store.slot();
@@ -48,15 +54,16 @@ public final class TableOnly implements Records {
     this.origin = new Position.Origin(Position.source(config), "", 0);
     this.heartbeatInterval = config.heartbeatInterval();
     this.ticker = ticker;
-    this.nextHeartbeatNanos = ticker.nanos();
+    this.passStartMicros = slot.currentMicros();
   }
 
   @Override
   public List<SourceRecord> next(Set<String> outboxes) throws SQLException, InterruptedException {
     if (!pass.isRunning()) {
-      if (ticker.nanos() - nextHeartbeatNanos >= 0) {
-        nextHeartbeatNanos = ticker.nanos() + heartbeatInterval.toNanos();
+      if (passStartMicros != 0) {
         return List.of(heartbeat());
+      } else if (ticker.nanos() - nextHeartbeatNanos >= 0) {
+        passStartMicros = slot.currentMicros();
       } else if (!hasFoundRows) {
         ticker.sleep(IDLE_MILLIS);
       }
@@ -69,13 +76,17 @@ public final class TableOnly implements Records {
   }
 
   private SourceRecord heartbeat() throws SQLException {
-    Position.Transaction none = new Position.Transaction(0, 0, 0);
-    return events.heartbeat(Position.NONE.next(none, slot.endOfWal(), Position.INSERT, origin));
+    previous =
+        Position.NONE.next(
+            new Position.Transaction(0, passStartMicros, 0), slot.endOfWal(), origin);
+    passStartMicros = 0;
+    nextHeartbeatNanos = ticker.nanos() + heartbeatInterval.toNanos();
+    return events.heartbeat(previous());
   }
 
   @Override
   public Position previous() {
-    return Position.NONE.from(origin);
+    return previous.from(origin);
   }
 
   @Override

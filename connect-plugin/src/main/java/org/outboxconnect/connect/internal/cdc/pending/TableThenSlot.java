@@ -18,11 +18,10 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
-import org.outboxconnect.connect.internal.cdc.change.Flag;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.change.RowKey;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
-import org.outboxconnect.connect.internal.cdc.read.Merge;
+import org.outboxconnect.connect.internal.cdc.read.FilteredStream;
 import org.outboxconnect.connect.internal.cdc.read.Records;
 import org.outboxconnect.connect.internal.cdc.store.Baseline;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
@@ -42,6 +41,8 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  *       next one gets new baselines.
  *   <li>Changes up to a baseline are dropped if the table has supplied their events.
  * </ol>
+ *
+ * <p>A second slot on the same tables has no baselines, so all of its changes pass.
  */
 public final class TableThenSlot implements Records {
 
@@ -63,13 +64,12 @@ public final class TableThenSlot implements Records {
   private final Map<String, Baseline> baselineOf = new HashMap<>();
   private final Map<String, MissedRows> missed = new LinkedHashMap<>();
   private final CdcStore store;
-  private final Merge slot;
+  private final FilteredStream slot;
   private final TablePass pass;
   private final UnsettledRows unsettled;
   private final ChangeInspector inspector;
   private final Duration sweepInterval;
   private final Ticker ticker;
-  private final List<CdcEvent> delivered = new ArrayList<>();
   private List<SourceRecord> buffer = new ArrayList<>();
   private Step step = Step.READ_TABLES;
   private Position previous;
@@ -77,14 +77,9 @@ public final class TableThenSlot implements Records {
   private long nextSweepNanos;
   private @Nullable Long checkedPublication;
 
-  /**
-   * @param isOffsetVerified whether the slot's changes before the stored offset are proven to be
-   *     delivered
-   */
   public TableThenSlot(
       List<Baseline> baselines,
-      Merge slot,
-      boolean isOffsetVerified,
+      FilteredStream slot,
       CdcStore store,
       UnsettledRows unsettled,
       CdcConfig config,
@@ -97,7 +92,7 @@ public final class TableThenSlot implements Records {
     this.inspector = new ChangeInspector(config.given());
     this.sweepInterval = config.heartbeatInterval();
     this.ticker = ticker;
-    this.previous = slot.previous();
+    this.previous = slot.start();
     this.nextSweepNanos = ticker.nanos();
     for (Baseline baseline : baselines) {
       String name = baseline.outbox().plainName();
@@ -108,7 +103,6 @@ public final class TableThenSlot implements Records {
             new MissedRows(baseline, store, (after, until) -> read(name, after, until), ticker));
       }
     }
-    slot.reportDelivered(delivered::add, isOffsetVerified);
   }
 
   @Override
@@ -135,24 +129,22 @@ public final class TableThenSlot implements Records {
   }
 
   private void readSlot(Set<String> outboxes) throws SQLException, InterruptedException {
-    List<SourceRecord> changes = slot.next(outboxes);
+    FilteredStream.Batch batch = slot.poll(outboxes);
+    List<SourceRecord> changes = batch.records();
     for (SourceRecord change : changes) {
-      if (change instanceof Flag.FlaggedRecord) {
-        throw new RetriableException("A fallback row has appeared");
-      }
       streamedLsn = Math.max(streamedLsn, Position.of(change).lsn());
     }
     buffer.addAll(changes);
     // The offset proves nothing about a row up to a baseline. Its event can have been held, and a
     // restore can have undone that.
-    delivered.removeIf(this::isUpToBaseline);
+    List<CdcEvent> delivered =
+        batch.delivered().stream().filter(event -> !isUpToBaseline(event)).toList();
     unsettled.addAcknowledged(delivered);
     missed.forEach(
         (name, rows) -> {
           rows.arrived(keysOf(eventsOf(name, delivered)));
           rows.arrived(keysOf(eventsOf(name, changes)));
         });
-    delivered.clear();
   }
 
   /**
@@ -166,7 +158,9 @@ public final class TableThenSlot implements Records {
     }
     return store.runUnlessLocked(
         () -> {
-          if (!store.pendingRows().baselines(true).equals(baselines)) {
+          // The registration finds the outboxes of a schema that has just joined the publication.
+          if (store.register().streamFault() != null
+              || !store.pendingRows().baselines(true).equals(baselines)) {
             throw new RetriableException("The publication or the slot has changed");
           }
           checkedPublication = version;

@@ -149,7 +149,7 @@ public final class CdcConnection implements AutoCloseable {
   }
 
   /**
-   * The installations that have a table in the slot's publication, as the last successful check
+   * The installations whose tables the slot serves or publishes, as the last successful check
    * found them. Only these are known to have the functions of this release.
    */
   List<String> activeInstallations() {

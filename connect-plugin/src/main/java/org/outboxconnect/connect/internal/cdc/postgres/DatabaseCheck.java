@@ -6,7 +6,9 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
@@ -43,15 +45,27 @@ public final class DatabaseCheck {
         WHERE pubname = ? AND schemaname || '.' || tablename = ANY (?::text[]) AND 'created_at' <> ALL (attnames)) AS lacking (command)
       """;
 
-  /** The migration that has added the functions with which the connector settles rows. */
-  private static final int OLDEST_SCHEMA = 35;
+  /** Lists the outboxes whose rows the connector of a slot and a publication may read. */
+  private static final String SERVED =
+      """
+      SELECT nspname || '.' || relname FROM %s.outbox_shards
+      JOIN pg_class AS class ON class.oid = outbox_table JOIN pg_namespace AS namespace ON namespace.oid = relnamespace
+      WHERE slot_name = ? AND publication_name = ? AND (relay IN ('cdc', 'switching') OR relay = 'unknown' AND EXISTS (
+        SELECT FROM pg_publication_tables WHERE (pubname, schemaname, tablename) = (publication_name::name, nspname, relname)))
+      """;
+
+  /** The migration that keeps every row pending until the connector settles it. */
+  private static final int OLDEST_SCHEMA = 37;
 
   private static final String RECOVERY = "follow docs/operations/slot-recovery.md";
 
+  /** What prevents all delivery. */
   public final List<Problem> problems = new ArrayList<>();
 
-  /** The outboxes in the publication, as schema.table. */
+  /** The outboxes that the connector relays, as schema.table. */
   public final List<String> outboxes = new ArrayList<>();
+
+  private @Nullable Problem streamFault;
 
   private final Map<String, String> installationOfOutbox = new HashMap<>();
 
@@ -61,7 +75,7 @@ public final class DatabaseCheck {
    */
   private final Set<String> activeInstallations = new LinkedHashSet<>();
 
-  private final List<String> heartbeatInstallations = new ArrayList<>();
+  private final Set<String> heartbeatInstallations = new LinkedHashSet<>();
   private final List<String> warnings = new ArrayList<>();
   private final List<String> gaps = new ArrayList<>();
 
@@ -90,10 +104,50 @@ public final class DatabaseCheck {
     if (findings.problems.isEmpty()) {
       findings.requireTables(database, config);
     }
-    for (String installation : findings.activeInstallations) {
+    // A fault of the stream can hide which installations use the slot.
+    boolean isStreamBroken = findings.problems.stream().anyMatch(Problem::concernsStream);
+    for (String installation :
+        isStreamBroken ? database.installations() : findings.activeInstallations) {
       findings.requireCurrent(database, installation);
     }
+    if (isStreamBroken && findings.problems.stream().allMatch(Problem::concernsStream)) {
+      findings.bypassStream(database, config);
+    }
     return findings;
+  }
+
+  /**
+   * Turns the problems into a {@link #streamFault} if the connector can read the outboxes from
+   * their tables instead.
+   */
+  private void bypassStream(CdcConnection database, CdcConfig config) throws SQLException {
+    // A faulty slot reports no tables. So this slot works, but an adoption forbids reading it.
+    if (!activeInstallations.isEmpty() && problems.get(0).key().equals(CdcConfig.SLOT)) {
+      return;
+    }
+    for (String installation : database.installations()) {
+      for (String outbox :
+          database.query(
+              SERVED.formatted(installation),
+              row -> row.getString(1),
+              config.slot(),
+              config.publication())) {
+        streamFault = problems.get(0);
+        add(installation, "outbox", outbox);
+        add(installation, "heartbeat", "");
+      }
+    }
+    if (streamFault != null) {
+      problems.clear();
+    }
+  }
+
+  /**
+   * Returns why the slot cannot be streamed, if the connector reads the outboxes from their tables
+   * instead.
+   */
+  public Optional<Problem> streamFault() {
+    return Optional.ofNullable(streamFault);
   }
 
   /** Throws unless the server is a primary, and the role may open a replication connection. */
@@ -113,6 +167,7 @@ public final class DatabaseCheck {
   private void requireCurrent(CdcConnection database, String installation) throws SQLException {
     if (Installations.isOlderThan(database.jdbc(), installation, "outbox", OLDEST_SCHEMA)) {
       problems.add(
+          0,
           new Problem(
               CdcConfig.DATABASE,
               "the outbox in schema %s is older than V%d, so its events wait"
@@ -120,6 +175,7 @@ public final class DatabaseCheck {
               "run outboxctl install"));
     } else if (!database.mayCall(installation, "outbox_cdc_settle")) {
       problems.add(
+          0,
           new Problem(
               CdcConfig.USER,
               "the role may not call all of the relay's functions in schema " + installation,
@@ -208,8 +264,7 @@ public final class DatabaseCheck {
       throws SQLException {
     for (Plugin smt : connector.transforms()) {
       if (smt.type().matches("Outbox(Guard|Headers)")
-          && Boolean.parseBoolean(smt.setting("created.at.header", ""))
-          && connector.transform("OutboxMessage").isEmpty()) {
+          && Boolean.parseBoolean(smt.setting("created.at.header", ""))) {
         return database.query(
             ADD_CREATED_AT,
             row ->
@@ -234,6 +289,6 @@ public final class DatabaseCheck {
       throw new Problem.Blocked(problems.get(0));
     }
     return new Findings(
-        installationOfOutbox, activeInstallations, heartbeatInstallations, warnings, gaps);
+        installationOfOutbox, activeInstallations, List.copyOf(heartbeatInstallations), warnings, gaps, streamFault);
   }
 }

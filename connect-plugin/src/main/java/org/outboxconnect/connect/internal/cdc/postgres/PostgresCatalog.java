@@ -81,16 +81,6 @@ final class PostgresCatalog implements Catalog {
   }
 
   @Override
-  public List<String> installations() {
-    return database.installations();
-  }
-
-  @Override
-  public void findInstallations() throws SQLException {
-    database.findInstallations();
-  }
-
-  @Override
   public Map<String, Column> columns(String schema, String table) throws SQLException {
     Map<String, Column> columns =
         database
@@ -102,23 +92,6 @@ final class PostgresCatalog implements Catalog {
             .stream()
             .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
     return columns.getOrDefault("id", Column.UNKNOWN).isRequired() ? columns : Column.OF_AN_OUTBOX;
-  }
-
-  @Override
-  public double messagesUntilMicros(String prefix) throws SQLException {
-    double until = Double.NEGATIVE_INFINITY;
-    for (String installation : database.installations()) {
-      double ofInstallation =
-          database.one(
-              "SELECT coalesce(date_part('epoch', %s.outbox_cdc_messages_until(?::text, ?::text, ?::text)), 0) * 1e6"
-                  .formatted(installation),
-              row -> row.getDouble(1),
-              config.slot(),
-              config.publication(),
-              prefix);
-      until = Math.max(until, ofInstallation);
-    }
-    return until;
   }
 
   @Override

@@ -6,18 +6,14 @@ import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
-import org.outboxconnect.connect.internal.cdc.config.Chain;
 import org.outboxconnect.connect.internal.cdc.store.Catalog;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
-import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore;
-import org.outboxconnect.connect.internal.cdc.store.Probes;
 import org.outboxconnect.connect.internal.cdc.store.SettleStore;
 import org.outboxconnect.connect.internal.cdc.store.SlotStore;
-import org.outboxconnect.connect.internal.cdc.store.SpillStore;
 import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.postgresql.SessionSettings;
@@ -31,14 +27,6 @@ import org.slf4j.LoggerFactory;
 public final class PostgresCdcStore implements CdcStore {
 
   private static final Logger LOG = LoggerFactory.getLogger(PostgresCdcStore.class);
-
-  /**
-   * The maximum number of safety copies that one call restores or deletes. A <i>safety copy</i> is
-   * a copy of an event in a table, from which the event can be restored if the slot is lost. The
-   * number is limited because a call has to end within the connection's timeout, even with large
-   * payloads.
-   */
-  private static final int COPIES_PER_CALL = 2_000;
 
   /**
    * Tests whether the publication filters rows by aggregate ID, as a shard's does. The query reads
@@ -66,9 +54,7 @@ public final class PostgresCdcStore implements CdcStore {
   private final Reader reader;
   private final CdcConnection database;
   private final Catalog catalog;
-  private final PostgresProbes probes;
-  private final SlotStore slot;
-  private final PostgresFallbackStore fallbackRows;
+  private final PostgresSlotStore slot;
   private final PendingStore pendingRows;
   private final ServerWatch watch;
   private volatile @Nullable PostgresSettleStore settling;
@@ -80,11 +66,9 @@ public final class PostgresCdcStore implements CdcStore {
     this.reader = reader;
     this.database = CdcConnection.open(config);
     this.catalog = new PostgresCatalog(database, config);
-    this.probes = new PostgresProbes(database, config);
-    this.slot = new PostgresSlotStore(database, probes, config);
-    PostgresRows rows = new PostgresRows(database, catalog, config);
-    this.fallbackRows = new PostgresFallbackStore(database, rows, config);
-    this.pendingRows = new PostgresPendingStore(database, rows, config);
+    this.slot = new PostgresSlotStore(database, config);
+    this.pendingRows =
+        new PostgresPendingStore(database, new PostgresRows(database, catalog, config), config);
     this.watch = new ServerWatch(config);
   }
 
@@ -105,11 +89,10 @@ public final class PostgresCdcStore implements CdcStore {
     database.noteActive(checked.activeInstallations());
     for (String installation : checked.activeInstallations()) {
       database.run(
-          "SELECT %s.outbox_cdc_register(?::text, ?::text, ?, ?) FROM %s"
+          "SELECT %s.outbox_cdc_register(?::text, ?::text, ?) FROM %s"
               .formatted(installation, SessionSettings.DECLARE_TOPICS),
           config.slot(),
           config.publication(),
-          new Chain(config.given()).readsMessages(),
           connector.hasOutboxConverter(),
           new ExplicitTopics(ConnectorModel.split(connector.explicitTopics())).toString());
     }
@@ -124,49 +107,19 @@ public final class PostgresCdcStore implements CdcStore {
 
   @Override
   public void writeHeartbeat(Findings findings, long acknowledgedMicros) throws SQLException {
-    PostgresSpillStore.declare(database, config, findings, null, Position.NONE);
     Instant acknowledged = Instant.EPOCH.plus(acknowledgedMicros, ChronoUnit.MICROS);
     for (String installation : findings.heartbeatInstallations()) {
       database.run(
-          "SELECT %s.outbox_beat(?::text, nullif(?::text, '')::timestamptz) FROM set_config('outbox.parks', '%s', true) AS parks, set_config('outbox.healthy_age', '%s ms', true) AS age"
-              .formatted(installation, connector.parks(), config.healthyAge().toMillis()),
+          "SELECT %s.outbox_beat(?::text, nullif(?::text, '')::timestamptz) FROM set_config('outbox.parks', '%s', true)"
+              .formatted(installation, connector.parks()),
           config.slot(),
           acknowledgedMicros == 0 ? "" : acknowledged.toString());
     }
   }
 
   @Override
-  public CopiesLeft settleCopies(Findings findings) throws SQLException {
-    record Settled(long restored, long deleted) {}
-    CopiesLeft left = CopiesLeft.NONE;
-    for (String installation : findings.activeInstallations()) {
-      Settled settled =
-          database.one(
-              "SELECT * FROM %s.outbox_cdc_settle_copies(?::text, ?)".formatted(installation),
-              row -> new Settled(row.getLong(1), row.getLong(2)),
-              config.slot(),
-              COPIES_PER_CALL);
-      if (settled.restored > 0) {
-        LOG.warn(
-            "Slot [{}] has skipped events. Restored {} safety copies as fallback rows",
-            config.slot(),
-            settled.restored);
-        return CopiesLeft.TO_RESTORE;
-      } else if (settled.deleted >= COPIES_PER_CALL) {
-        left = CopiesLeft.TO_DELETE;
-      }
-    }
-    return left;
-  }
-
-  @Override
   public SlotStore slot() {
     return slot;
-  }
-
-  @Override
-  public FallbackStore fallbackRows() {
-    return fallbackRows;
   }
 
   @Override
@@ -187,23 +140,12 @@ public final class PostgresCdcStore implements CdcStore {
   }
 
   @Override
-  public Probes probes() {
-    return probes;
-  }
-
-  @Override
   public HeldStore takeHeld(String installation, String session) throws SQLException {
     database.run(
         "SELECT " + installation + ".outbox_cdc_held_begin(?::text, ?::uuid)",
         config.slot(),
         session);
     return new PostgresHeldStore(database, installation, config.slot(), session);
-  }
-
-  @Override
-  public SpillStore takeSpilled(Findings findings, String session, Position stored)
-      throws SQLException {
-    return PostgresSpillStore.declare(database, config, findings, session, stored);
   }
 
   @Override
@@ -217,7 +159,7 @@ public final class PostgresCdcStore implements CdcStore {
     // the reader had connected to it. The second argument says whether the reader has connected.
     // The direct reader has always connected before this method is called. Debezium connects
     // asynchronously, so it counts as connected only after the slot has been seen active.
-    watch.start(database, () -> config.isDirect() || fallbackRows.hasSeenActiveSlot(), action);
+    watch.start(database, () -> config.isDirect() || slot.hasSeenActiveSlot(), action);
   }
 
   @Override

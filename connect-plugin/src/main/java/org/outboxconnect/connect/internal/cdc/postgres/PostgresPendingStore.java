@@ -23,7 +23,6 @@ import org.outboxconnect.connect.internal.cdc.change.RowKey;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.store.Baseline;
 import org.outboxconnect.connect.internal.cdc.store.PendingStore;
-import org.outboxconnect.postgresql.internal.replication.PgOutput;
 import org.outboxconnect.postgresql.internal.replication.Standbys;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,19 +62,14 @@ final class PostgresPendingStore implements PendingStore {
   @Override
   public List<Baseline> baselines(boolean trustsSlot) throws SQLException {
     List<Optional<Baseline>> found = new ArrayList<>();
-    // Without a slot, the check has found no active installation, and has checked no version.
-    for (String installation :
-        trustsSlot ? database.activeInstallations() : database.installations()) {
-      if (trustsSlot || database.mayCall(installation, "outbox_cdc_baselines")) {
-        found.addAll(
-            database.query(
-                "SELECT * FROM %s.outbox_cdc_baselines(?::text, ?::text, ?)"
-                    .formatted(installation),
-                row -> Optional.ofNullable(baselineOf(installation, row)),
-                config.slot(),
-                config.publication(),
-                trustsSlot));
-      }
+    for (String installation : database.activeInstallations()) {
+      found.addAll(
+          database.query(
+              "SELECT * FROM %s.outbox_cdc_baselines(?::text, ?::text, ?)".formatted(installation),
+              row -> Optional.ofNullable(baselineOf(installation, row)),
+              config.slot(),
+              config.publication(),
+              trustsSlot));
     }
     List<Baseline> baselines =
         found.contains(Optional.<Baseline>empty())
@@ -86,13 +80,10 @@ final class PostgresPendingStore implements PendingStore {
     }
     installations =
         baselines.stream().map(each -> each.outbox().installation()).distinct().toList();
-    if (database.activeInstallations().isEmpty()) {
-      database.noteActive(installations);
-    }
     return baselines;
   }
 
-  /** Returns null for the row with which an installation refuses the healing. */
+  /** Returns null for the row with which an installation forbids reading its tables. */
   private static @Nullable Baseline baselineOf(String installation, ResultSet row)
       throws SQLException {
     if (row.getString(1) == null) {
@@ -101,18 +92,7 @@ final class PostgresPendingStore implements PendingStore {
     long position = row.getObject(3) == null ? Baseline.INFINITE : row.getLong(3);
     return new Baseline(
         new OutboxName(installation, row.getString(1), row.getString(2)),
-        position,
-        row.getObject(4) == null ? position : row.getLong(4));
-  }
-
-  @Override
-  public void recordConfirmation(long lsn) throws SQLException {
-    for (String installation : installations) {
-      database.run(
-          "SELECT %s.outbox_cdc_keep_baselines(?::text, ?::pg_lsn)".formatted(installation),
-          config.slot(),
-          PgOutput.lsnText(lsn));
-    }
+        position);
   }
 
   @Override
@@ -187,7 +167,7 @@ final class PostgresPendingStore implements PendingStore {
   @Override
   public long flush(OutboxName outbox) throws SQLException {
     database.run(
-        "SELECT %s.outbox_cdc_keep_baselines(?::text, NULL::pg_lsn)"
+        "SELECT %s.outbox_cdc_confirm(?::text, NULL::pg_lsn)"
             .formatted(outbox.installation()),
         config.slot());
     return Standbys.flushedLsn(database.jdbc());
@@ -195,24 +175,27 @@ final class PostgresPendingStore implements PendingStore {
 
   @Override
   public Events read(OutboxName outbox, List<RowKey> keys, Position offset) throws SQLException {
-    List<String> ids = keys.stream().map(RowKey::id).toList();
-    int count = rows.fitting(outbox, ids);
-    Map<RowKey, SourceRecord> byKey = new HashMap<>();
-    String name = outbox.plainName();
-    for (SourceRecord change : rows.read(outbox, ids.subList(0, count), offset)) {
-      CdcEvent event = new CdcEvent(change, name, CdcEvent.Source.TABLE);
-      byKey.put(requireNonNull(event.rowKey()), event);
+    Map<RowKey, SourceRecord> byKey = new HashMap<>(2 * keys.size());
+    long lastPosition = Long.MIN_VALUE;
+    for (CdcEvent event :
+        rows.read(outbox, keys.stream().mapToLong(RowKey::position).toArray(), offset)) {
+      RowKey key = requireNonNull(event.rowKey());
+      byKey.put(key, event);
+      lastPosition = Math.max(lastPosition, key.position());
     }
-    return new Events(
-        count,
-        keys.subList(0, count).stream()
-            .filter(byKey::containsKey)
-            .map(key -> requireNonNull(byKey.get(key)))
-            .toList());
+    List<SourceRecord> events = new ArrayList<>(byKey.size());
+    int count = 0;
+    while (count < keys.size() && (byKey.isEmpty() || keys.get(count).position() <= lastPosition)) {
+      SourceRecord event = byKey.get(keys.get(count++));
+      if (event != null) {
+        events.add(event);
+      }
+    }
+    return new Events(count, events);
   }
 
   @Override
-  public void repairSlot() throws SQLException {
+  public boolean repairSlot() throws SQLException {
     String fault = null;
     for (String installation : installations) {
       fault =
@@ -224,11 +207,11 @@ final class PostgresPendingStore implements PendingStore {
                   config.publication())
               .orElse(null);
       if (fault == null) {
-        return;
+        return false;
       }
     }
     if (fault == null) {
-      return;
+      return false;
     } else if (!fault.equals("slot_missing")) {
       // This connection has the reader's lock, so no other task can have replaced the slot.
       database.run("SELECT pg_drop_replication_slot(?::name)", config.slot());
@@ -238,6 +221,7 @@ final class PostgresPendingStore implements PendingStore {
         config.slot(),
         fault);
     createSlot();
+    return true;
   }
 
   private void createSlot() throws SQLException {

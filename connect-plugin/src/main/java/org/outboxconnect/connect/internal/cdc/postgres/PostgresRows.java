@@ -7,8 +7,8 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.cdc.change.CdcEvent;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.Column;
 import org.outboxconnect.connect.internal.cdc.change.ColumnType;
@@ -16,46 +16,38 @@ import org.outboxconnect.connect.internal.cdc.change.OutboxName;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.store.Catalog;
-import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
+import org.outboxconnect.contract.internal.Queries.RowMapper;
 
-/** Reads unpublished rows of an outbox table as change events. Only the task's thread uses it. */
+/** Reads pending rows of an outbox table as events. Only the task's thread uses it. */
 final class PostgresRows {
 
   private static final int BYTES_PER_PAGE = 4 << 20;
 
   /**
-   * Finds the first of the given rows that does not fit into a page. A page is a group of rows that
-   * the relay reads in one query. The statement adds up the sizes of the rows, and returns the
-   * number of the row at which the sum exceeds the page's byte limit. It measures each row's text
-   * instead of its stored size, because a stored value can be compressed.
+   * Reads the pending rows with the given positions, up to the row at which their size exceeds a
+   * limit. The size is that of the text, because a stored value can be compressed. The subquery
+   * stops at that row, so it does not measure the rest.
+   *
+   * <p>The first statement forces the use of the index. Otherwise, a plan that was cached while the
+   * table was empty would scan a whole backlog for each page.
    */
-  private static final String FIRST_ROW_BEYOND_PAGE =
+  private static final String PAGE =
       """
-      SELECT number FROM (
-        SELECT number, sum((SELECT sum(octet_length(event.*::text)) FROM %s AS event WHERE id = given.id))
-          OVER (ORDER BY number ROWS UNBOUNDED PRECEDING) AS bytes
-        FROM unnest(?::uuid[]) WITH ORDINALITY AS given (id, number)) AS sized
-      WHERE bytes > ? LIMIT 1
+      SELECT set_config('enable_seqscan', 'off', true);
+      SELECT * FROM %1$s WHERE published_at IS NULL AND position = ANY (?::bigint[]) AND position <= coalesce((
+        SELECT position FROM (
+          SELECT position, sum(pg_column_size(event.*) + octet_length(concat(payload, headers)))
+            OVER (ORDER BY position ROWS UNBOUNDED PRECEDING) AS bytes
+          FROM %1$s AS event WHERE published_at IS NULL AND position = ANY (?::bigint[])) AS sized
+        WHERE bytes > ? LIMIT 1), 9223372036854775807)
       """;
 
-  /**
-   * Reads the unpublished rows with the given IDs, with one lookup per ID. {@code OFFSET 0} forces
-   * that plan. Otherwise, PostgreSQL would read the whole index of the unpublished rows if the
-   * table has no planner statistics.
-   */
-  private static final String UNPUBLISHED_ROWS =
-      """
-      SELECT event.* FROM unnest(?::uuid[]) AS given (id), LATERAL (SELECT * FROM %s WHERE id = given.id OFFSET 0) AS event
-      WHERE event.published_at IS NULL
-      """;
-
-  private record Definition(
-      OutboxName table, List<String> names, List<ColumnType> types, Map<String, Column> columns) {}
+  private record Layout(OutboxName table, List<String> names, List<ColumnType> types) {}
 
   private final CdcConnection database;
   private final Catalog catalog;
   private final ChangeEvents events;
-  private final Map<Definition, ChangeEvents.Table> tables = new HashMap<>();
+  private final Map<Layout, ChangeEvents.Table> tables = new HashMap<>();
 
   PostgresRows(CdcConnection database, Catalog catalog, CdcConfig config) {
     this.database = database;
@@ -63,46 +55,60 @@ final class PostgresRows {
     this.events = new ChangeEvents(config);
   }
 
-  /** Returns how many of the first rows fit into the heap together, which is at least one. */
-  int fitting(OutboxName table, List<String> ids) throws SQLException {
-    if (ids.size() <= FallbackStore.ROWS_OF_ANY_SIZE) {
-      return ids.size();
+  /**
+   * Reads the pending rows with the lowest of these positions, as many as fit into the heap
+   * together. The result has no particular order. Each record gets the given offset.
+   */
+  List<CdcEvent> read(OutboxName outbox, long[] positions, Position offset) throws SQLException {
+    return database
+        .queryBoth(
+            PAGE.formatted(outbox.quotedName()),
+            setting -> true,
+            new EventMapper(outbox, offset),
+            positions,
+            positions,
+            BYTES_PER_PAGE)
+        .second();
+  }
+
+  /** Converts the rows of one result, and examines its columns only once. */
+  private final class EventMapper implements RowMapper<CdcEvent> {
+    private final OutboxName outbox;
+    private final String name;
+    private final Position offset;
+    private ChangeEvents.@Nullable Table known;
+
+    EventMapper(OutboxName outbox, Position offset) {
+      this.outbox = outbox;
+      this.name = outbox.plainName();
+      this.offset = offset;
     }
-    List<Integer> beyond =
-        database.query(
-            FIRST_ROW_BEYOND_PAGE.formatted(table.quotedName()),
-            row -> row.getInt(1),
-            ids.toArray(String[]::new),
-            BYTES_PER_PAGE);
-    return beyond.isEmpty() ? ids.size() : Math.max(1, beyond.get(0) - 1);
+
+    @Override
+    public CdcEvent map(ResultSet row) throws SQLException {
+      ChangeEvents.Table table = known == null ? tableOf(outbox, row.getMetaData()) : known;
+      known = table;
+      @Nullable Object[] values = new Object[table.types().size()];
+      for (int i = 0; i < values.length; i++) {
+        values[i] = table.types().get(i).read(row, i + 1);
+      }
+      return new CdcEvent(events.storedRow(table, values, offset), name, CdcEvent.Source.TABLE);
+    }
   }
 
-  /** Reads the unpublished rows with these IDs, in any order. Each record gets the given offset. */
-  List<SourceRecord> read(OutboxName table, List<String> ids, Position offset) throws SQLException {
-    Map<String, Column> columns = catalog.columns(table.schema(), table.name());
-    return database.query(
-        UNPUBLISHED_ROWS.formatted(table.quotedName()),
-        row -> change(row, table, columns, offset),
-        (Object) ids.toArray(String[]::new));
-  }
-
-  private SourceRecord change(
-      ResultSet row, OutboxName table, Map<String, Column> columns, Position previous)
+  private ChangeEvents.Table tableOf(OutboxName outbox, ResultSetMetaData metadata)
       throws SQLException {
-    ResultSetMetaData metadata = row.getMetaData();
     Map<String, ColumnType> types = new LinkedHashMap<>();
-    @Nullable Object[] values = new Object[metadata.getColumnCount()];
-    for (int i = 1; i <= values.length; i++) {
-      ColumnType type = ColumnType.withName(metadata.getColumnTypeName(i));
-      types.put(metadata.getColumnName(i), type);
-      values[i - 1] = type.read(row, i);
+    for (int i = 1; i <= metadata.getColumnCount(); i++) {
+      types.put(metadata.getColumnName(i), ColumnType.withName(metadata.getColumnTypeName(i)));
     }
-    Definition definition =
-        new Definition(table, List.copyOf(types.keySet()), List.copyOf(types.values()), columns);
-    return events.fallbackRow(
-        tables.computeIfAbsent(
-            definition, same -> events.table(table.schema(), table.name(), types, columns)),
-        values,
-        previous);
+    Layout layout = new Layout(outbox, List.copyOf(types.keySet()), List.copyOf(types.values()));
+    ChangeEvents.Table table = tables.get(layout);
+    if (table == null) {
+      Map<String, Column> columns = catalog.columns(outbox.schema(), outbox.name());
+      table = events.table(outbox.schema(), outbox.name(), types, columns);
+      tables.put(layout, table);
+    }
+    return table;
   }
 }

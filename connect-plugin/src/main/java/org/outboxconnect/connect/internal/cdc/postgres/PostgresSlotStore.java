@@ -2,24 +2,35 @@ package org.outboxconnect.connect.internal.cdc.postgres;
 
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.store.Moment;
 import org.outboxconnect.connect.internal.cdc.store.SlotStore;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 import org.outboxconnect.postgresql.internal.replication.Standbys;
 
 /**
- * Reads and advances the replication slot, and calls the SQL functions that record its confirmed
+ * Reads the state of the replication slot, and calls the SQL functions that record its confirmed
  * positions and its problems.
  */
 final class PostgresSlotStore implements SlotStore {
 
-  private static final Duration STANDBY_WAIT = Duration.ofSeconds(5);
+  /**
+   * Reads a {@link Moment}. The result has no row if the slot is inactive. Each batch of live events
+   * waits for this query, so it must stay cheap.
+   */
+  private static final String OBSERVE =
+      """
+      SELECT pg_current_wal_insert_lsn() - '0/0', (extract(epoch FROM now()) * 1000000)::bigint,
+        hashtextextended(ARRAY(
+          SELECT (p.oid, p.xmin, entry.oid, prrelid::regclass)
+          FROM pg_publication AS p LEFT JOIN pg_publication_rel AS entry ON prpubid = p.oid WHERE pubname = ?::name)::text, 0)
+      FROM pg_get_replication_slots() WHERE slot_name = ?::name AND active
+      """;
 
   /**
    * Counts the slot's messages, and searches them for the BEGIN message of a given transaction. In
@@ -30,19 +41,38 @@ final class PostgresSlotStore implements SlotStore {
       """
       SELECT count(*), bool_or(get_byte(data, 0) = 66 AND substr(data, 10, 12) = ?)
       FROM pg_logical_slot_peek_binary_changes(?::name, nullif(?, '')::pg_lsn, nullif(?, 0),
-        'proto_version', '1', 'publication_names', quote_ident(?), 'messages', 'true')
+        'proto_version', '1', 'publication_names', quote_ident(?), 'messages', ?)
       """;
 
   private record Peek(int messages, boolean found) {}
 
   private final CdcConnection database;
-  private final PostgresProbes probes;
   private final CdcConfig config;
+  private volatile boolean hasSeenActiveSlot;
 
-  PostgresSlotStore(CdcConnection database, PostgresProbes probes, CdcConfig config) {
+  PostgresSlotStore(CdcConnection database, CdcConfig config) {
     this.database = database;
-    this.probes = probes;
     this.config = config;
+  }
+
+  @Override
+  public Moment observe() throws SQLException {
+    List<Moment> found =
+        database.query(
+            OBSERVE,
+            row -> new Moment(row.getLong(1), row.getLong(2), row.getLong(3)),
+            config.publication(),
+            config.slot());
+    if (found.isEmpty()) {
+      throw new InactiveSlotException(config.slot());
+    }
+    hasSeenActiveSlot = true;
+    return found.get(0);
+  }
+
+  /** Whether {@link #observe} has ever succeeded. */
+  boolean hasSeenActiveSlot() {
+    return hasSeenActiveSlot;
   }
 
   @Override
@@ -68,14 +98,18 @@ final class PostgresSlotStore implements SlotStore {
 
   @Override
   public boolean contains(Position offset) throws SQLException {
-    return database.whileDecoding(
-        () -> {
-          Peek before = peek(offset, PgOutput.lsnText(offset.commitLsn()), 0);
-          return before.found || peek(offset, "", before.messages + 1).found;
-        });
+    // Whether a transaction that has only logical decoding messages counts depends on the reader
+    // that has created the offset.
+    return database.whileDecoding(() -> contains(offset, false) || contains(offset, true));
   }
 
-  private Peek peek(Position offset, String upToLsn, int upToMessages) throws SQLException {
+  private boolean contains(Position offset, boolean withMessages) throws SQLException {
+    Peek before = peek(offset, PgOutput.lsnText(offset.commitLsn()), 0, withMessages);
+    return before.found || peek(offset, "", before.messages + 1, withMessages).found;
+  }
+
+  private Peek peek(Position offset, String upToLsn, int upToMessages, boolean withMessages)
+      throws SQLException {
     byte[] identity =
         ByteBuffer.allocate(12)
             .putLong(offset.commitMicros() - PgOutput.POSTGRES_EPOCH_MICROS)
@@ -88,14 +122,15 @@ final class PostgresSlotStore implements SlotStore {
         config.slot(),
         upToLsn,
         upToMessages,
-        config.publication());
+        config.publication(),
+        Boolean.toString(withMessages));
   }
 
   @Override
-  public boolean precedesRetirement(Position offset) throws SQLException {
+  public boolean precedesDrop(Position offset) throws SQLException {
     for (String installation : database.activeInstallations()) {
       if (database.one(
-          "SELECT %s.outbox_cdc_precedes_retirement(?::text, ?::pg_lsn, ?::timestamptz)"
+          "SELECT %s.outbox_cdc_precedes_drop(?::text, ?::pg_lsn, ?::timestamptz)"
               .formatted(installation),
           row -> row.getBoolean(1),
           config.slot(),
@@ -109,25 +144,12 @@ final class PostgresSlotStore implements SlotStore {
 
   @Override
   public void recordConfirmation(long lsn) throws SQLException {
-    for (String installation : database.installations()) {
-      if (!probes.recordReads(installation, lsn)) {
-        database.run(
-            "SELECT %s.outbox_cdc_confirm(?::text, ?::pg_lsn)".formatted(installation),
-            config.slot(),
-            PgOutput.lsnText(lsn));
-      }
+    for (String installation : database.activeInstallations()) {
+      database.run(
+          "SELECT %s.outbox_cdc_confirm(?::text, ?::pg_lsn)".formatted(installation),
+          config.slot(),
+          PgOutput.lsnText(lsn));
     }
-  }
-
-  @Override
-  public void advanceTo(long lsn) throws SQLException {
-    database.whileDecoding(
-        () ->
-            database.query(
-                "SELECT pg_replication_slot_advance(?::name, ?::pg_lsn)",
-                row -> row.getString(1),
-                config.slot(),
-                PgOutput.lsnText(lsn)));
   }
 
   @Override
@@ -152,6 +174,12 @@ final class PostgresSlotStore implements SlotStore {
   }
 
   @Override
+  public long currentMicros() throws SQLException {
+    return database.one(
+        "SELECT (extract(epoch FROM now()) * 1000000)::bigint", row -> row.getLong(1));
+  }
+
+  @Override
   public long flushedLsn() throws SQLException {
     return Standbys.flushedLsn(database.jdbc());
   }
@@ -159,10 +187,5 @@ final class PostgresSlotStore implements SlotStore {
   @Override
   public Optional<String> standbyBehind(String installation, long lsn) throws SQLException {
     return new Standbys(database.jdbc(), installation, config.slot()).behind(lsn);
-  }
-
-  @Override
-  public boolean awaitStandbys(String installation) throws SQLException, InterruptedException {
-    return new Standbys(database.jdbc(), installation, config.slot()).await(STANDBY_WAIT).isEmpty();
   }
 }

@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
-import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
+import org.outboxconnect.connect.internal.cdc.store.SlotStore;
 import org.outboxconnect.contract.internal.Daemons;
 
 /**
@@ -69,7 +69,7 @@ final class ServerWatch implements AutoCloseable {
       if (database.one(IS_ACTIVE, row -> row.getBoolean(1), slot)) {
         hasSeenActiveSlot = true;
       } else if (mustBeActive) {
-        throw new FallbackStore.InactiveSlotException(slot);
+        throw new SlotStore.InactiveSlotException(slot);
       }
     } catch (SQLException e) {
       failure = e;

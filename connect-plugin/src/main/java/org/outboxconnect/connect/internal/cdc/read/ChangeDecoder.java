@@ -15,12 +15,11 @@ import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.DirectSettings;
 import org.outboxconnect.connect.internal.cdc.store.Catalog;
-import org.outboxconnect.contract.internal.postgresql.OutboxChanges;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
- * Turns the inserts and logical decoding messages that PostgreSQL's pgoutput plugin sends into
- * change events, which are Connect records in Debezium's format.
+ * Turns the inserts that PostgreSQL's pgoutput plugin sends into change events, which are Connect
+ * records in Debezium's format.
  */
 public final class ChangeDecoder {
 
@@ -41,7 +40,7 @@ public final class ChangeDecoder {
 
   /**
    * Decodes one message of the pgoutput protocol into a change event. Returns null unless the
-   * message is an insert, or a logical decoding message for an outbox.
+   * message is an insert.
    *
    * @param lsn the message's LSN, which the replication protocol sends outside these bytes
    */
@@ -50,12 +49,10 @@ public final class ChangeDecoder {
       PgOutput.Message message = PgOutput.parse(bytes);
       if (message instanceof PgOutput.Insert insert) {
         return insert(insert, lsn);
-      } else if (message instanceof PgOutput.Emitted emitted) {
-        return logicalMessage(emitted);
       } else if (message instanceof PgOutput.Begin begin) {
-        begin(
+        transaction =
             new Position.Transaction(
-                begin.transactionId(), begin.commitMicros(), transaction.previousCommit()));
+                begin.transactionId(), begin.commitMicros(), transaction.previousCommit());
       } else if (message instanceof PgOutput.Commit commit) {
         transaction = new Position.Transaction(0, 0, commit.endLsn());
       } else if (message instanceof PgOutput.Relation relation) {
@@ -65,11 +62,6 @@ public final class ChangeDecoder {
     } catch (PgOutput.UnexpectedMessageException e) {
       throw unexpected(String.valueOf(e.getMessage()));
     }
-  }
-
-  /** Begins a transaction, as a BEGIN message would. */
-  void begin(Position.Transaction next) {
-    transaction = next;
   }
 
   private ChangeEvents.Table tableOf(PgOutput.Relation relation) throws SQLException {
@@ -93,14 +85,8 @@ public final class ChangeDecoder {
             (column, key) -> {
               if (columns.get(column) == ColumnType.OTHER) {
                 throw new ConnectException(
-                    "The direct reader cannot convert the type of column [%s] in [%s], which %s names. No event is lost. [Hint: %s]"
-                        .formatted(
-                            column,
-                            table,
-                            key,
-                            config.isDirect()
-                                ? "set reader=debezium"
-                                : "it reads the spilled events, so omit that column until they are sent"));
+                    "The direct reader cannot convert the type of column [%s] in [%s], which %s names. No event is lost. [Hint: set reader=debezium]"
+                        .formatted(column, table, key));
               }
             });
   }
@@ -116,25 +102,8 @@ public final class ChangeDecoder {
       String text = texts[i];
       values[i] = text == null ? null : table.types().get(i).parse(text);
     }
-    position = position.next(transaction, lsn, Position.INSERT, origin);
+    position = position.next(transaction, lsn, origin);
     return events.insert(table, values, position);
-  }
-
-  private @Nullable SourceRecord logicalMessage(PgOutput.Emitted message) {
-    if (!message.isTransactional()) {
-      // A non-transactional message arrives between transactions, in the order of the WAL. Every
-      // transaction that committed before the message has therefore been streamed. Record that by
-      // using the message's LSN as the LSN of the previous commit.
-      transaction = new Position.Transaction(0, 0, message.lsn());
-    }
-    if (!OutboxChanges.isMeantForOutbox(message.prefix())) {
-      return null;
-    }
-    byte[] content = new byte[message.content().remaining()];
-    message.content().get(content);
-
-    position = position.next(transaction, message.lsn(), Position.MESSAGE, origin);
-    return events.message(message.prefix(), content, position);
   }
 
   private static ConnectException unexpected(String what) {

@@ -6,7 +6,6 @@ import java.util.Set;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.store.Baseline;
-import org.outboxconnect.connect.internal.delivery.Receipt;
 
 /** The ordered sequence of records that one session of the relay reads. */
 public interface Records {
@@ -19,9 +18,6 @@ public interface Records {
    */
   List<SourceRecord> next(Set<String> outboxes) throws SQLException, InterruptedException;
 
-  /** Takes the receipt that covers every record which has been returned and is not held. */
-  default void sent(Receipt receipt) {}
-
   /**
    * Returns the position of the last record that was created from a change of the slot. A record
    * without a position of its own, such as a held event that is sent later, gets it as its offset.
@@ -33,7 +29,5 @@ public interface Records {
   Position previous();
 
   /** The baselines of the outboxes whose pending rows are read from their tables. */
-  default List<Baseline> baselines() {
-    return List.of();
-  }
+  List<Baseline> baselines();
 }

@@ -124,7 +124,6 @@ public final class DirectStream implements ChangeStream {
         .withSlotName(config.slot())
         .withSlotOption("proto_version", 1)
         .withSlotOption("publication_names", config.publication())
-        .withSlotOption("messages", true)
         // The driver also uses this interval as the socket's timeout, which must not expire in the
         // middle of a message (see start). The interval is therefore very long, and this class
         // sends the status updates from its own timer instead.

@@ -3,8 +3,11 @@ package org.outboxconnect.connect.internal.cdc.slot;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.delivery.Receipt;
 import org.outboxconnect.relay.internal.engine.Ticker;
@@ -17,6 +20,9 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  * commit time becomes the <i>acknowledged time</i>. The relay writes the latest acknowledged time
  * to the database with each new heartbeat. The view {@code outbox_status} can thus show the relay's
  * progress without waiting for Connect's offset flush.
+ *
+ * <p>Without a slot, the relay creates the heartbeat record itself. Its time is the start of the
+ * last complete pass over the tables.
  */
 public final class Heartbeats {
 
@@ -37,11 +43,15 @@ public final class Heartbeats {
   }
 
   /**
-   * Notes a heartbeat that the relay has read from the slot and is sending to Kafka. The receipt
-   * shows when Kafka has acknowledged the records up to that heartbeat.
+   * Notes the heartbeats among the records that the relay is sending to Kafka. The receipt shows
+   * when Kafka has acknowledged the records up to each heartbeat.
    */
-  public void sent(Position heartbeat, Receipt receipt) {
-    inFlight.add(new Sent(receipt, heartbeat.commitMicros()));
+  public void sent(List<SourceRecord> records, Receipt receipt) {
+    for (SourceRecord record : records) {
+      if (ChangeEvents.isHeartbeat(record)) {
+        inFlight.add(new Sent(receipt.upTo(record), Position.of(record).commitMicros()));
+      }
+    }
   }
 
   /**

@@ -7,11 +7,8 @@ import org.outboxconnect.connect.internal.cdc.change.OutboxName;
  * from the table, and gets the later rows from the slot.
  *
  * @param position the baseline, or {@link #INFINITE} while the slot cannot supply events
- * @param historyUntil the last position of the rows that the slot may have delivered before the
- *     relay began to settle rows. Until those rows are marked, they do not count as missed. Without
- *     such rows, the value equals {@code position}
  */
-public record Baseline(OutboxName outbox, long position, long historyUntil) {
+public record Baseline(OutboxName outbox, long position) {
 
   public static final long INFINITE = Long.MAX_VALUE;
 

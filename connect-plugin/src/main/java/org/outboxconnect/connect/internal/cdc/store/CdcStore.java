@@ -31,45 +31,21 @@ public interface CdcStore extends AutoCloseable {
 
   /**
    * Checks the server, the slot and the publication, and registers the relay in {@code
-   * outbox_registry}. Throws if a check finds a problem.
+   * outbox_registry}. Throws if a check finds a problem, except for a {@link Findings#streamFault}.
    */
   Findings register() throws SQLException;
 
   /**
    * Writes a heartbeat row, which the relay later reads from the slot. This method also stores
-   * {@code acknowledgedMicros} in the database. Writers read that time to learn whether the relay
-   * is behind. If the time lies too far in the past, they store safety copies of their events. A
-   * <i>safety copy</i> is a row in a separate table, from which an event can be restored if the
-   * slot is lost.
+   * {@code acknowledgedMicros} in the database. The view {@code outbox_status} computes the
+   * delay from that time.
    *
    * @param acknowledgedMicros the time up to which Kafka has acknowledged every record, in
-   *     microseconds since 1970. It is the commit time of the newest heartbeat that has no
-   *     unacknowledged record before it, or 0 if there is no such heartbeat
+   *     microseconds since 1970. It is 0 if no such time is known
    */
   void writeHeartbeat(Findings findings, long acknowledgedMicros) throws SQLException;
 
-  /** What may remain to be done with the safety copies that writers have stored for the slot. */
-  enum CopiesLeft {
-    /**
-     * The slot has lost the events of some copies, so those copies have to be restored as fallback
-     * rows. A <i>fallback row</i> is an event that the relay reads from the outbox table instead of
-     * the slot.
-     */
-    TO_RESTORE,
-    /** The slot has advanced past the events of some copies, so those copies can be deleted. */
-    TO_DELETE,
-    NONE
-  }
-
-  /**
-   * Restores one batch of the safety copies whose events the slot has lost, and deletes one batch
-   * of the safety copies that are not needed any more. Returns what remains to be done.
-   */
-  CopiesLeft settleCopies(Findings findings) throws SQLException;
-
   SlotStore slot();
-
-  FallbackStore fallbackRows();
 
   PendingStore pendingRows();
 
@@ -78,23 +54,12 @@ public interface CdcStore extends AutoCloseable {
 
   Catalog catalog();
 
-  Probes probes();
-
   /**
    * Returns access to the held events of an installation, and makes the given session the only one
    * that may add to those events. A <i>held event</i> is an event that the relay keeps in a table
    * in order to send it later. An installation is a schema in which the outbox migrations ran.
    */
   HeldStore takeHeld(String installation, String session) throws SQLException;
-
-  /**
-   * Makes the given session the only reader of the spilled changes, and returns access to those
-   * changes. The spilled changes are those that {@code outboxctl spill} has moved from the slot to
-   * a table.
-   *
-   * @param stored the offset that Kafka Connect has stored for the connector
-   */
-  SpillStore takeSpilled(Findings findings, String session, Position stored) throws SQLException;
 
   /** Starts streaming at the slot's position. */
   ChangeStream stream(Position.Origin origin) throws SQLException;

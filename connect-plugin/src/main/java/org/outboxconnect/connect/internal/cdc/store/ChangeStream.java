@@ -4,7 +4,6 @@ import java.sql.SQLException;
 import java.util.List;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.Position;
-import org.outboxconnect.connect.internal.delivery.Receipt;
 
 /**
  * The stream of changes that the CDC relay reads from the slot, starting at the slot's current
@@ -19,18 +18,6 @@ public interface ChangeStream extends AutoCloseable {
   List<SourceRecord> poll() throws SQLException, InterruptedException;
 
   /**
-   * Whether the changes of the last poll were written on another PostgreSQL cluster.
-   *
-   * <p>Suppose that {@code outboxctl spill} moves changes from the slot into a table, and that the
-   * database is then moved to a new cluster. The stream returns the spilled changes from that
-   * table, but their LSNs belong to the old cluster. These changes precede all changes of the new
-   * cluster, whatever their LSNs are.
-   */
-  default boolean isInherited() {
-    return false;
-  }
-
-  /**
    * Throws if the stream may have omitted a change that was written to an outbox before the given
    * moment.
    *
@@ -40,14 +27,6 @@ public interface ChangeStream extends AutoCloseable {
    * list, and the slot then redelivers the omitted changes.
    */
   default void verify(Moment moment) throws SQLException {}
-
-  /**
-   * Gives the stream the {@link Receipt} for the last poll. The receipt shows whether Kafka has
-   * acknowledged the records that were created from that poll's changes. It does not cover the
-   * changes that the relay has dropped, or has stored in the table {@code outbox_held} instead of
-   * sending them. Call this method before the next poll.
-   */
-  default void sent(Receipt receipt) {}
 
   /** Lets the slot advance to the commit LSN of a position. Any thread may call it. */
   void confirm(Position position) throws SQLException, InterruptedException;

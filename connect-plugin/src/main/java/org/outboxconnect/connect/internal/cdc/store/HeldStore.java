@@ -16,9 +16,6 @@ import org.jspecify.annotations.Nullable;
  * <i>parked</i> if it has itself failed, for example because it is too large. Other held events
  * wait, for example behind a parked event or for their topic.
  *
- * <p>Most events come from the slot. The exception is a <i>fallback row</i>, which is an event that
- * the relay reads from the outbox table because the slot cannot deliver it.
- *
  * <p>Each stored event has a sequence number, and the events of an aggregate are sent in the order
  * of these numbers. An aggregate is identified by a hash of its type and ID. The relay reads the
  * stored events in batches, which are called pages.
@@ -33,8 +30,8 @@ public interface HeldStore {
   record Columns(List<String> names, List<String> types, List<@Nullable String> texts) {
 
     /**
-     * Whether the row is an event. That is false for a malformed logical decoding message, which is
-     * stored with only its prefix and content.
+     * Whether the row is an event. That is false for a malformed logical decoding message, which an
+     * earlier release has stored with only its prefix and content.
      */
     public boolean isEvent() {
       return names.contains("payload");
@@ -52,16 +49,14 @@ public interface HeldStore {
   /**
    * An event to store.
    *
-   * @param table the event's outbox as {@code schema.table}, or null if the event does not name a
-   *     table
+   * @param table the event's outbox as {@code schema.table}
    * @param lsn the LSN of the event, or 0 if it was read from the table
-   * @param rowPosition the position of the event's row; null if it is unknown, and for a fallback
-   *     row
+   * @param rowPosition the position of the event's row; null if it is unknown
    * @param commitMicros the commit time of the event's transaction, or 0 if that time is unknown
    */
   record NewRow(
       String id,
-      @Nullable String table,
+      String table,
       long lsn,
       @Nullable Long rowPosition,
       long commitMicros,
@@ -128,18 +123,18 @@ public interface HeldStore {
    * Identifies an event that an operator has discarded, or whose content an operator has corrected.
    * The slot can deliver the original event again, and the relay must then recognize and skip it.
    *
-   * @param fallbackOf the event's table if it was a fallback row, and otherwise null. The LSN of
+   * @param tableOf the event's table if it was read from there, and otherwise null. The LSN of
    *     such a row is unknown, so {@code lsn} is only an upper bound
    */
-  record Discard(long lsn, UUID id, @Nullable String fallbackOf) {
+  record Discard(long lsn, UUID id, @Nullable String tableOf) {
 
     /**
      * Whether a change from the slot is the original of the discarded or corrected event. Call this
      * method only for a change that has the same event ID, and pass the LSN and the table of that
-     * change. The table is null for a logical decoding message.
+     * change.
      */
-    public boolean covers(long changeLsn, @Nullable String table) {
-      return fallbackOf == null ? changeLsn == lsn : fallbackOf.equals(table) && changeLsn < lsn;
+    public boolean covers(long changeLsn, String table) {
+      return tableOf == null ? changeLsn == lsn : tableOf.equals(table) && changeLsn < lsn;
     }
   }
 
@@ -175,12 +170,6 @@ public interface HeldStore {
    * end. Suppose that event A is still in flight to Kafka when the relay stores the later event B.
    * The relay then restarts, and the slot delivers A and B again. If A has to be stored this time,
    * it gets a higher number than B. B must therefore move behind A, to restore the order.
-   *
-   * <p>There are two exceptions, in which a stored event keeps its sequence number. First, a stored
-   * fallback row is never moved, because the slot does not deliver it again. Second, an event is
-   * not moved if the relay has stored a fallback row of the same aggregate behind it, and has
-   * reconnected since. The fallback row keeps its number, so moving the event would reverse the
-   * order of the two.
    */
   long append(List<NewRow> rows) throws SQLException;
 

@@ -77,9 +77,6 @@ public interface PendingStore {
    */
   List<Baseline> baselines(boolean trustsSlot) throws SQLException;
 
-  /** Keeps the baselines valid although the slot moves. Call it before confirming the LSN. */
-  void recordConfirmation(long lsn) throws SQLException;
-
   Writers writers(OutboxName outbox) throws SQLException;
 
   Snapshot snapshot() throws SQLException;
@@ -97,13 +94,20 @@ public interface PendingStore {
   /** Makes all visible commits durable on this server, and returns an LSN after them. */
   long flush(OutboxName outbox) throws SQLException;
 
-  /** Reads as many of the rows as fit into the heap together. Each record gets the given offset. */
+  /**
+   * Reads as many of the first rows as fit into the heap together. Each record gets the given
+   * offset.
+   *
+   * @param keys in the order of their positions
+   */
   Events read(OutboxName outbox, List<RowKey> keys, Position offset) throws SQLException;
 
   /**
    * Drops the slot if it is invalidated or undecodable, and creates it if it is missing and its
    * publication works. The creation waits for all open transactions of the server, but does not
    * block this store's other methods.
+   *
+   * @return whether the slot was created
    */
-  void repairSlot() throws SQLException;
+  boolean repairSlot() throws SQLException;
 }

@@ -15,6 +15,24 @@ import org.outboxconnect.connect.internal.cdc.change.Position;
 public interface SlotStore {
 
   /**
+   * Thrown if the slot is inactive on this server. Either the replication stream has ended, or it
+   * is connected to a different server.
+   */
+  final class InactiveSlotException extends SQLException {
+    private static final long serialVersionUID = 1;
+
+    public InactiveSlotException(String slot) {
+      super("Slot [%s] is no longer being read".formatted(slot), "08006");
+    }
+  }
+
+  /**
+   * Returns the current state of the server. Throws {@link InactiveSlotException} unless the slot
+   * is being read.
+   */
+  Moment observe() throws SQLException;
+
+  /**
    * Returns the slot's confirmed LSN. This method throws while the slot is in use, because that LSN
    * can then still change.
    */
@@ -32,26 +50,21 @@ public interface SlotStore {
   boolean contains(Position position) throws SQLException;
 
   /**
-   * Whether a position belongs to a former slot, and precedes that slot's retirement. To retire a
-   * slot is to drop it after its undelivered events have been moved to tables.
+   * Whether a position belongs to a former slot, and precedes the moment at which an operator has
+   * dropped that slot on purpose.
    *
-   * <p>The relay calls this method if the current slot does not contain the transaction of the
-   * offset that Connect has stored. The relay must then find out whether the database has lost that
-   * transaction. Each retirement is recorded as a row in a table, and a database that has the row
-   * also has every earlier commit. So if the result is true, the transaction has not been lost.
-   * This reasoning holds even if the database has since moved to another server, which has a
-   * different WAL.
+   * <p>The drop is recorded in a table, and a database that has the record also has every earlier
+   * commit. So if the result is true, the database has not lost the position's transaction. That
+   * holds even if the database has since moved to another server, which has a different WAL.
    */
-  boolean precedesRetirement(Position position) throws SQLException;
+  boolean precedesDrop(Position position) throws SQLException;
 
   /**
    * Records in the database that the relay is confirming an LSN. Call this method before every
-   * confirmation. Without the record, it would look as if another program had advanced the slot.
+   * confirmation. Without the record, it would look as if another program had advanced the slot,
+   * and the baselines would be void.
    */
   void recordConfirmation(long lsn) throws SQLException;
-
-  /** Advances the slot to an LSN. The slot must not be in use. */
-  void advanceTo(long lsn) throws SQLException;
 
   void recordUndecodable() throws SQLException;
 
@@ -59,6 +72,9 @@ public interface SlotStore {
 
   /** Returns the end of the WAL. No change has been written at or after this LSN. */
   long endOfWal() throws SQLException;
+
+  /** Returns the server's time, in microseconds since 1970. */
+  long currentMicros() throws SQLException;
 
   /**
    * Returns the LSN up to which the WAL is flushed. Every committed transaction lies before this
@@ -71,10 +87,4 @@ public interface SlotStore {
    * up to an LSN. The result is empty if there is no such standby.
    */
   Optional<String> standbyBehind(String installation, long lsn) throws SQLException;
-
-  /**
-   * Waits up to a few seconds for the standbys to receive all committed transactions, and returns
-   * whether they have received them.
-   */
-  boolean awaitStandbys(String installation) throws SQLException, InterruptedException;
 }

@@ -18,7 +18,6 @@ class ContinuityTest {
     return Position.NONE.next(
         new Position.Transaction(transaction, micros, previousCommit),
         previousCommit + 1,
-        Position.INSERT,
         new Position.Origin("outbox/outbox", "session", 0));
   }
 

@@ -8,11 +8,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 
-/**
- * Parses the messages of pgoutput, protocol version 1, for the connector and for {@code outboxctl
- * spill}. That command moves messages from a slot into a table, from which the connector reads them
- * later. Both programs must therefore interpret the messages in the same way.
- */
+/** Parses the messages of pgoutput, protocol version 1. */
 public final class PgOutput {
 
   /**
@@ -72,10 +68,6 @@ public final class PgOutput {
     }
   }
 
-  /** A message from {@code pg_logical_emit_message}. */
-  public record Emitted(boolean isTransactional, long lsn, String prefix, ByteBuffer content)
-      implements Message {}
-
   /** A message that the relay does not need: Update, Delete, Truncate, Type or Origin. */
   public record Ignored() implements Message {}
 
@@ -102,7 +94,6 @@ public final class PgOutput {
       case 'C' -> commit(fields);
       case 'R' -> relation(fields);
       case 'I' -> insert(fields);
-      case 'M' -> emitted(fields);
       case 'U', 'D', 'T', 'Y', 'O' -> new Ignored();
       default -> throw new UnexpectedMessageException("a message of kind " + kind);
     };
@@ -143,14 +134,6 @@ public final class PgOutput {
     int oid = fields.getInt();
     fields.get(); // Skip the byte 'N', which announces the new row.
     return new Insert(oid, fields);
-  }
-
-  private static Emitted emitted(ByteBuffer fields) {
-    boolean isTransactional = (fields.get() & 1) != 0;
-    long lsn = fields.getLong();
-    String prefix = name(fields);
-    int length = fields.getInt();
-    return new Emitted(isTransactional, lsn, prefix, fields.limit(fields.position() + length));
   }
 
   /** Reads a string that ends with a zero byte. */

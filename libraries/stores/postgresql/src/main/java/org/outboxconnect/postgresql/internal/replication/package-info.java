@@ -1,6 +1,6 @@
 /**
  * Parses the messages of a replication slot, and checks what the standbys have received before the
- * slot advances. The CDC connector and {@code outboxctl spill} share it. Not public API.
+ * slot advances. Not public API.
  */
 @NullMarked
 package org.outboxconnect.postgresql.internal.replication;
